@@ -190,6 +190,17 @@ static bool check(void *context, const struct argument *pairs, uint32_t count, u
     return call_with_texts(check_changes, context, pairs, count, wrong, problem, problem_bytes);
 }
 
+static bool count_bytes(struct argument name, struct argument value, uint64_t *bytes)
+{
+    char *name_text = copy_word(&name), *value_text = copy_word(&value);
+    const bool is_counted = name_text != NULL && value_text != NULL &&
+                            config_count_in_thousands(&(struct config_change){name_text, value_text}, bytes);
+
+    free(name_text);
+    free(value_text);
+    return is_counted;
+}
+
 static bool take_own_value(struct runtime *runtime, const char *name, char problem[CONFIG_TEXT_BYTES_MAX])
 {
     struct log_fields fields = {0};
@@ -225,7 +236,8 @@ void runtime_take_setting(void *context, const struct argument *pair)
 
 struct node_view_settings runtime_settings(struct runtime *runtime)
 {
-    return (struct node_view_settings){.context = runtime, .get = get, .change = change, .check = check};
+    return (struct node_view_settings){
+        .context = runtime, .get = get, .change = change, .check = check, .count_bytes = count_bytes};
 }
 
 struct config_facts runtime_facts(const struct runtime *runtime)
@@ -237,8 +249,37 @@ struct config_facts runtime_facts(const struct runtime *runtime)
         .has_password = replica_wants_login(replica),
         .has_other_password = password[0] != '\0' && replica_has_other_password(replica, password + 1),
         .lacks_caches = replica_lacks_caches(replica),
+        .overridden_values = replica_overridden_first_values(replica),
+        .map = replica_map(replica),
         .relies_on_hints = bus_relies_on_hints(runtime->bus),
         .gateway_lockouts = replica_gateway_lockouts(replica),
         .tls = runtime->tls,
     };
+}
+
+static void log_warning(void *context, const char *event, const char *reason)
+{
+    const struct runtime *runtime = context;
+    struct log_fields fields = {0};
+
+    log_fields_add_text(&fields, "reason", reason);
+    log_event(&runtime->log, REPLICA_LOG_WARNING, event, fields.text);
+}
+
+void runtime_watch_stored_settings(struct runtime *runtime)
+{
+    const struct replica *replica = runtime->loop.replica;
+    const bool lacks_caches = replica_lacks_caches(replica);
+    const unsigned overridden = replica_overridden_first_values(replica);
+
+    if (lacks_caches != runtime->logged.lacks_caches || overridden != runtime->logged.overridden_values) {
+        const struct config_facts news = {.lacks_caches = lacks_caches && !runtime->logged.lacks_caches,
+                                          .overridden_values =
+                                              overridden & ~runtime->logged.overridden_values,
+                                          .map = replica_map(replica)};
+
+        config_find_stored_warnings(runtime->config, &news, log_warning, runtime);
+        runtime->logged.lacks_caches = lacks_caches;
+        runtime->logged.overridden_values = overridden;
+    }
 }

@@ -104,8 +104,12 @@ struct config {
     char *skip_command;
     struct encoding_settings encodings;
     uint64_t list_listpack_size, list_compress_depth; /* only told again */
-    uint64_t log_level;                               /* enum replica_log_level */
-    uint64_t log_format;                              /* enum log_format */
+    struct {                                          /* see config_first_values.c */
+        char *caches, *key_events;
+        uint64_t json, bloom, stream_block, token_seconds, tokens_max;
+    } first;
+    uint64_t log_level;  /* enum replica_log_level */
+    uint64_t log_format; /* enum log_format */
 
     struct { /* of `kvd gateway`, which also uses some of the fields above */
         char *nodes, *name, *user, *password, *password_file, *unix_socket, *unix_socket_mode, *node_name,
@@ -115,7 +119,6 @@ struct config {
 
     /* What follows from them. */
     bool password_is_odd; /* of requirepass: see config_password_is_odd() */
-    bool has_short_unit;  /* maxmemory, in the file: 1g is less in Redis */
     char *config_file;    /* "" */
     char *passed_over;    /* names of Redis that have no meaning here, with commas between them */
     /* By their place in the table: where settings were set ("kvd.conf:7", "flag --id"); NULL: by nobody. */
@@ -189,6 +192,10 @@ static inline bool config_can_repair(const struct config *config)
 }
 /* Copies what is set of config->replica. */
 void config_fill_replica(const struct config *config, struct replica_options *options);
+/* ... and the first values of a new cluster, with what follows from them. */
+void config_fill_first_values(const struct config *config, struct replica_options *options);
+/* The cluster stores this setting. The node's own value counts only for a new cluster. */
+bool config_is_first_value(const char *name);
 /* Whoever comes by this listener has shown a certificate. */
 bool config_needs_certificate(const struct config *config, uint32_t listener);
 void config_errors_deinit(struct config_errors *errors);
@@ -239,6 +246,8 @@ bool config_could_change(struct config *config, const struct config_change *chan
 /* True: the value may not be what was meant, and `problem` says why. CONFIG SET refuses it. A node still
  * starts with it, and warns. */
 bool config_doubts_change(const struct config_change *change, char *problem, size_t problem_bytes);
+/* True: the value is a size in k, m or g. CONFIG SET takes *bytes in its place, as Redis does. */
+bool config_count_in_thousands(const struct config_change *change, uint64_t *bytes);
 /* From the files that the settings name. False: `problem` says why, and nothing has changed. */
 bool config_read_secrets_again(struct config *config, char *problem, size_t problem_bytes)
     __attribute__((warn_unused_result));

@@ -59,6 +59,17 @@ bool config_doubts_change(const struct config_change *change, char *problem, siz
     return is_odd;
 }
 
+bool config_count_in_thousands(const struct config_change *change, uint64_t *bytes)
+{
+    const struct setting *setting = config_find_setting(change->name);
+    struct config_readings readings;
+    if (setting == NULL || !config_has_short_unit(setting, change->value, &readings)) {
+        return false;
+    }
+    *bytes = readings.in_thousands;
+    return true;
+}
+
 /* Of the texts in which two configurations differ, those of the first one. */
 static void free_texts(struct config *config, struct config *other)
 {
@@ -101,19 +112,6 @@ bool config_is_hidden(const char *name)
 const char *config_name(uint32_t place)
 {
     return place < config_settings_count ? config_settings[place].name : NULL;
-}
-
-void config_write_value(const struct config *config, uint32_t place, char to[CONFIG_TEXT_BYTES_MAX])
-{
-    const struct setting *setting = &config_settings[place];
-    const void *field = (const char *)config + setting->offset;
-    if (!config_is_text(setting)) {
-        config_format_value(setting, *(const uint64_t *)field, to);
-        return;
-    }
-    const char *text = *(char *const *)field;
-    const bool is_hidden = setting->type == SETTING_SECRET && text[0] != '\0';
-    (void)snprintf(to, CONFIG_TEXT_BYTES_MAX, "%s", is_hidden ? "(is set, and not shown)" : text);
 }
 
 bool config_read_secrets_again(struct config *config, char *problem, size_t problem_bytes)

@@ -3,6 +3,7 @@
 #include "eviction_policy.h"
 #include "minimum.h"
 #include "renamed_settings.h"
+#include "stream_tokens.h"
 #include "streams.h"
 #include "tls_context.h"
 #include "typed_text.h"
@@ -47,6 +48,7 @@ _Static_assert(LOG_FORMAT_TEXT == 0 && LOG_FORMAT_JSON == 1, "log_format_choices
 #define GROUP_TLS     "TLS"
 #define GROUP_TIMING  "Timing"
 #define GROUP_STORAGE "Storage"
+#define GROUP_FIRST   "First values of a new cluster"
 #define GROUP_FORMS   "Encodings"
 #define GROUP_LOG     "Logging"
 
@@ -116,14 +118,16 @@ const struct setting config_settings[] = {
     {GROUP_CLIENTS, "role-listen", FIXED, SETTING_LIST, AT(role_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "The role ports. They work like standalone ports, but report the leader as the master and the other "
-     "nodes as its replicas. If there are role ports, Sentinel clients are sent to them."},
+     "nodes as its replicas, which take no writes. If there are role ports, Sentinel clients are sent to "
+     "them."},
     {GROUP_CLIENTS, "sentinel-listen", FIXED, SETTING_LIST, AT(sentinel_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "Ports that answer Sentinel commands and serve no data. A client that asks at the first of them is "
      "sent to the first port of `role-listen` or `plain-listen`, and so on."},
     {GROUP_CLIENTS, "replica-listen", FIXED, SETTING_LIST, AT(replica_listen), "auto", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]|auto|no",
-     "Standalone ports that report the role of a replica, for Sentinel clients that read from replicas. The "
+     "Ports that report the role of a replica and take no writes, for Sentinel clients that read from "
+     "replicas. The "
      "first belongs to the first port of `plain-listen`, and so on. auto: kvd picks free ports if all "
      "standalone ports are on loopback and there is no `role-listen`."},
     {GROUP_CLIENTS, "sentinel-master-name", FIXED, SETTING_TEXT, AT(sentinel_master_name), "mymaster", 0, 0,
@@ -396,14 +400,32 @@ const struct setting config_settings[] = {
     {GROUP_STORAGE, "maxmemory-policy", LIVE, SETTING_CHOICE, AT(replica.eviction_policy), "noeviction", 0, 0,
      EVICTION_POLICY_NAMES, "POLICY",
      "Which keys are evicted above maxmemory: noeviction, allkeys-lru, allkeys-lfu, allkeys-random, "
-     "volatile-lru, volatile-lfu, volatile-random or volatile-ttl. It applies only to the databases that "
-     "CONFIG SET cache-databases has named. Give all members the same value."},
+     "volatile-lru, volatile-lfu, volatile-random or volatile-ttl. It applies only to the databases in "
+     "`cache-databases`, and no cluster forms with a policy but without those. Give all members the same "
+     "value."},
+
+    {GROUP_FIRST, "cache-databases", LIVE, SETTING_LIST, AT(first.caches), "", 0, 0, NULL, "DATABASE,...",
+     "The databases from which keys may be evicted, from 0 to 63. The cluster stores each setting of this "
+     "group. A flag, a variable or a file gives only the first value. Later, use CONFIG SET."},
+    {GROUP_FIRST, "notify-keyspace-events", LIVE, SETTING_TEXT, AT(first.key_events), "", 0, 0, NULL,
+     "CLASSES", "The keyspace notifications to send, with the letters of Redis. Empty: none."},
+    {GROUP_FIRST, "json", LIVE, SETTING_CHOICE, AT(first.json), "yes", 0, 0, yes_choices, "yes|no",
+     "Whether the JSON commands exist."},
+    {GROUP_FIRST, "bloom", LIVE, SETTING_CHOICE, AT(first.bloom), "yes", 0, 0, yes_choices, "yes|no",
+     "Whether the commands of Bloom filters exist."},
+    {GROUP_FIRST, "stream-node-max-entries", LIVE, SETTING_NUMBER, AT(first.stream_block), "100", 0,
+     INT64_MAX, NULL, "NUMBER",
+     "Trimming a stream with ~ removes entries in blocks of this many, and of 400 at most. 0: of 400."},
+    {GROUP_FIRST, "stream-idmp-duration", LIVE, SETTING_NUMBER, AT(first.token_seconds), "100", 1,
+     STREAM_TOKEN_SECONDS_MAX, NULL, "SECONDS", "For how long a stream remembers a token of XADD IDMP."},
+    {GROUP_FIRST, "stream-idmp-maxsize", LIVE, SETTING_NUMBER, AT(first.tokens_max), "100", 1,
+     STREAM_TOKENS_MAX, NULL, "NUMBER", "How many tokens of XADD IDMP a stream remembers for each producer."},
 
     {GROUP_FORMS, "hash-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.hash.entries), "512", 0,
      INT64_MAX, NULL, "NUMBER",
      "OBJECT ENCODING calls a hash with up to this many fields a listpack. No setting of this group changes "
      "how data is stored."},
-    {GROUP_FORMS, "hash-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.hash.value_bytes), "64", 0,
+    {GROUP_FORMS, "hash-max-listpack-value", LIVE, SETTING_BYTES, AT(encodings.hash.value_bytes), "64", 0,
      INT64_MAX, NULL, "BYTES", "A hash with a longer field or value is not a listpack."},
     {GROUP_FORMS, "set-max-intset-entries", LIVE, SETTING_NUMBER, AT(encodings.intset_entries), "512", 0,
      INT64_MAX, NULL, "NUMBER", "OBJECT ENCODING calls a set of up to this many integers an intset."},
@@ -416,7 +438,7 @@ const struct setting config_settings[] = {
     {GROUP_FORMS, "zset-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.sorted_set.entries), "128",
      0, INT64_MAX, NULL, "NUMBER",
      "OBJECT ENCODING calls a sorted set with up to this many members a listpack."},
-    {GROUP_FORMS, "zset-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.sorted_set.value_bytes), "64",
+    {GROUP_FORMS, "zset-max-listpack-value", LIVE, SETTING_BYTES, AT(encodings.sorted_set.value_bytes), "64",
      0, INT64_MAX, NULL, "BYTES", "A sorted set with a longer member is not a listpack."},
     {GROUP_FORMS, "list-max-listpack-size", LIVE, SETTING_SIGNED, AT(list_listpack_size), "-2", 0, INT32_MAX,
      NULL, "NUMBER", "Has no effect: OBJECT ENCODING calls every list a quicklist, as Redis 7.0 does."},

@@ -66,6 +66,13 @@ static const struct unit size_units[] = {
     {NULL, 0},
 };
 
+static const struct unit short_units_of_redis[] = {
+    {"k", 1000},
+    {"m", 1000 * 1000},
+    {"g", 1000 * 1000 * 1000},
+    {NULL, 0},
+};
+
 /* Digits at the front; *rest is what follows. */
 static bool parse_digits(const char *text, uint64_t *number, const char **rest)
 {
@@ -138,6 +145,13 @@ bool config_parse_size(const char *text, uint64_t *bytes)
     return parse_with_unit(text, size_units, bytes);
 }
 
+bool config_has_short_unit(const struct setting *setting, const char *text, struct config_readings *readings)
+{
+    return (setting->type == SETTING_SIZE || setting->type == SETTING_BYTES) &&
+           parse_with_unit(text, short_units_of_redis, &readings->in_thousands) &&
+           config_parse_size(text, &readings->in_1024s) && readings->in_thousands != readings->in_1024s;
+}
+
 bool config_parse_number(const char *text, uint64_t *number)
 {
     const char *rest;
@@ -195,6 +209,19 @@ void config_format_value(const struct setting *setting, uint64_t value, char to[
         break;
     }
     abort();
+}
+
+void config_write_value(const struct config *config, uint32_t place, char to[CONFIG_TEXT_BYTES_MAX])
+{
+    const struct setting *setting = &config_settings[place];
+    const void *field = (const char *)config + setting->offset;
+    if (!config_is_text(setting)) {
+        config_format_value(setting, *(const uint64_t *)field, to);
+        return;
+    }
+    const char *text = *(char *const *)field;
+    const bool is_hidden = setting->type == SETTING_SECRET && text[0] != '\0';
+    (void)snprintf(to, CONFIG_TEXT_BYTES_MAX, "%s", is_hidden ? "(is set, and not shown)" : text);
 }
 
 static void set_text(char **field, const char *text)
@@ -379,5 +406,5 @@ bool config_host_is_loopback(const char *host)
 {
     const bool is_number = host[strspn(host, "0123456789.")] == '\0'; /* 127.example.org is a name */
     return (is_number && strncmp(host, "127.", 4) == 0) || strcmp(host, "::1") == 0 ||
-           strcmp(host, "localhost") == 0;
+           strcmp(host, "[::1]") == 0 || strcmp(host, "localhost") == 0;
 }

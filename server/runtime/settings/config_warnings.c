@@ -3,7 +3,6 @@
 
 #include "config_certificates.h"
 #include "config_internal.h"
-#include "eviction_policy.h"
 #include "gateway_frames.h"
 #include "process_memory.h"
 #include "queue_names.h"
@@ -200,13 +199,6 @@ static void find_idle_settings(const struct config *config, config_warn *warn, v
         config_say_passed_over(config, reason, sizeof reason);
         warn(context, "settings-of-redis", reason);
     }
-    if (config->has_short_unit &&
-        (config->passed_over[0] != '\0' || strcasestr(basename(config->config_file), "redis") != NULL ||
-         strcasestr(basename(config->config_file), "valkey") != NULL)) {
-        warn(context, "unit-differs",
-             "the k, m or g of maxmemory counts in thousands in Redis, and in 1,024s here: write kb, mb or "
-             "gb, which mean the same in both, or the bytes");
-    }
     if (queue_names_find_odd(config->queues, reason, sizeof reason)) {
         warn(context, "queue-is-odd", reason);
     }
@@ -234,9 +226,7 @@ void config_find_warnings(const struct config *config, const struct config_facts
              "requirepass is none of the passwords that ACL has given the user default: it counts again when "
              "this node begins with an empty directory, until it knows the users");
     }
-    if (facts->lacks_caches) {
-        warn(context, "policy-without-cache", EVICTION_POLICY_WITHOUT_CACHE);
-    }
+    config_find_stored_warnings(config, facts, warn, context);
     if (facts->relies_on_hints) {
         warn(context, "address-not-stored",
              "a member is reached only by member-addresses: run kvcli address");

@@ -392,6 +392,15 @@ def test_it_serves_other_machines_if_it_listens_for_them(dev, flags, answer):
     assert answer in done.stdout + done.stderr
 
 
+@needs_root
+@pytest.mark.parametrize("flags, mode", [(("--bind", "0.0.0.0"), "no"), (("--bind", "::1"), "yes"),
+                                         (("--bind", "192.0.2.1", "--requirepass", "secret"), "yes")])
+def test_protected_mode_is_off_only_where_it_would_keep_clients_out(dev, flags, mode):
+    enter = 'ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec "$@"'
+    done = dev("--nodes", 1, *flags, "--", "kvcli", "config", "get", "protected-mode", prefix=["unshare", "--net", "sh", "-c", enter, "sh"])
+    assert done.stdout.split() == ["protected-mode", mode], done.stderr
+
+
 def test_kept_data_comes_back_at_other_ports(dev, scratch, port):
     data = f"{scratch}/kept data/here"
     assert dev("--data", data, "--nodes", 5, "--port", port, "--", "kvcli", "set", "k", "v").returncode == 0
@@ -412,6 +421,14 @@ def test_more_runs_than_blocks_of_ports_follow_each_other(dev):
     """Closed connections keep their ports for a minute. In a network of its own, no other test meets those."""
     loop = 'ip link set lo up && for i in $(seq 130); do "$@" || exit; done'
     assert dev("--nodes", 1, "--", "kvcli", "quit", prefix=["unshare", "--net", "sh", "-c", loop, "sh"]).returncode == 0
+
+
+def test_a_cache_is_declared_with_flags_and_variables(dev):
+    policy = ("--maxmemory-policy", "allkeys-lru")
+    done = dev(*policy, "--json", "no", "--", "kvcli", "config", "get", "cache-databases", "json", KVD_CACHE_DATABASES="1")
+    assert done.stdout.split() == ["cache-databases", "1", "json", "no"] and "policy-without-cache" not in done.stderr, done
+    done = dev(*policy, "--", "echo", "ran")
+    assert done.returncode != 0 and done.stdout == "" and "--cache-databases 0" in done.stderr, done
 
 
 def test_a_password_reaches_the_gateway_and_the_url(dev):

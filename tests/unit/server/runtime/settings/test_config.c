@@ -250,7 +250,7 @@ TEST(times_and_sizes_have_units)
     assert_true(config_parse_duration("7", &value) && value == 7);
     assert_true(config_parse_size("64MiB", &value) && value == 64 << 20);
     assert_true(config_parse_size("1 gb", &value) && value == 1 << 30);
-    assert_true(config_parse_size("16k", &value) && value == 16384);
+    assert_true(config_parse_size("16k", &value) && value == 16384); /* as clusters of 0.7.0 have stored it */
     assert_false(config_parse_duration("5 fortnights", &value));
     assert_false(config_parse_duration("-5s", &value));
     assert_false(config_parse_duration("", &value));
@@ -638,9 +638,10 @@ TEST(help_and_table_name_every_setting)
         const struct argument name = argument_of_text(config_settings[i].name);
         const bool is_shared = shared_setting_name(&name) != NULL;
         snprintf(words, sizeof words, "\n| `%s`%s | ", config_settings[i].name,
-                 is_shared                          ? " †"
-                 : config_settings[i].is_changeable ? " *"
-                                                    : "");
+                 is_shared                                        ? " †"
+                 : config_is_first_value(config_settings[i].name) ? " ‡"
+                 : config_settings[i].is_changeable               ? " *"
+                                                                  : "");
         assert_non_null(strstr(table, words));
     }
     assert_non_null(strstr(help, "Default: 0, here 5 (0 to 64)\n"));
