@@ -4,7 +4,9 @@
  * them. The others are refused, with what stands in their place. Whatever keeps somebody out is among those,
  * unless its value asks for nothing.
  *
- * A password of Redis is taken only if both read the same one in its line. No value is ever repeated: it may be a password.
+ * A password is taken only if Redis would read the same one in its line.
+ *
+ * No value is ever repeated: it may be a password.
  */
 #include "allocate.h"
 #include "config_internal.h"
@@ -167,8 +169,8 @@ const struct setting *config_translate(const char *name, const char **value)
     return config_find_setting("log-level");
 }
 
-/* False: Redis refuses the line, because it has not one word there. Valkey lets a word go on behind a quote. */
-static bool read_only_word(struct quoted_words *words)
+/* False: there is not one word, so Redis refuses the line. Valkey lets a word go on behind a quote. */
+static bool read_single_word(struct quoted_words *words)
 {
     enum quoted_words_result result;
     do {
@@ -185,8 +187,8 @@ bool config_redis_reads_other_password(const struct setting *setting, const char
     const size_t size = strlen(written);
     uint8_t *word = allocate_zeroed(1, size);
     struct quoted_words words = {(const uint8_t *)written, (const uint8_t *)written + size, word};
-    const bool is_other = read_only_word(&words) && ((size_t)(words.to - word) != strlen(value) ||
-                                                     memcmp(word, value, strlen(value)) != 0);
+    const bool is_other = read_single_word(&words) && ((size_t)(words.to - word) != strlen(value) ||
+                                                       memcmp(word, value, strlen(value)) != 0);
     explicit_bzero(word, size);
     free(word);
     return is_other;

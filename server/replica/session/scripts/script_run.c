@@ -30,8 +30,8 @@ static const char *refuse_growth(const struct replica *replica, const struct arg
 }
 
 /* `error`: the script's reply if that is an error, else NULL. Redis never stops a script halfway for lack of
- * room. kvd has to, so it undoes the script and its transaction. It also takes back the messages of a script that ends
- * with READONLY at a replica's port, because libraries send that script again. */
+ * room. kvd has to, so it undoes the script and its transaction. It also takes back the messages of a script
+ * that ends with READONLY at a replica's port, because libraries send that script again. */
 static void end_script(struct scripting *scripting, const char *error)
 {
     if (error != NULL && scripting->lack_of_room != NULL && scripting->has_written &&
