@@ -2,7 +2,6 @@
 #include "cluster_client.h"
 
 #include "blocking_time.h"
-#include "cluster_contact.h"
 #include "master_port.h"
 #include "request.h"
 #include "server_error.h"
@@ -81,13 +80,6 @@ static void result_set_connection_error(struct cluster_result *result,
     result_set_error(result, "%s: %s", endpoint_format(&connection->peer, name), connection->error);
 }
 
-void cluster_client_disconnect(struct cluster_client *client)
-{
-    node_connection_close(&client->connection);
-    client->ready = client->is_nobody = false;
-    database_choice_note_disconnect(&client->choice);
-}
-
 static enum attempt_end execution_finish(struct execution *execution, enum cluster_outcome outcome)
 {
     execution->result->outcome = outcome;
@@ -106,7 +98,7 @@ static enum attempt_end execution_lose_node(struct execution *execution, enum no
         execution->lost = *peer;
     }
     execution->leader_refuses = execution->leader_refuses && cut_short;
-    cluster_client_disconnect(execution->client);
+    cluster_contact_disconnect(execution->client);
     if (how == NODE_CONNECTION_CANCELLED) {
         return execution_finish(execution, CLUSTER_OUTCOME_CANCELLED);
     }
@@ -135,7 +127,7 @@ static enum attempt_end execution_take_denial(struct execution *execution, const
     execution->denial = *denial;
     execution->is_denied = true;
     execution->leader_refuses = false;
-    cluster_client_disconnect(client);
+    cluster_contact_disconnect(client);
     return leads ? execution_finish_denied(execution) : ATTEMPT_NODE_LOST;
 }
 
@@ -155,7 +147,7 @@ static enum attempt_end execution_lose_answer(struct execution *execution, enum 
         "the command was sent to %s and then: %s; it may or may not have been executed, and was not sent "
         "again",
         endpoint_format(&client->connection.peer, name), client->connection.error);
-    cluster_client_disconnect(client);
+    cluster_contact_disconnect(client);
     client->position = (client->position + 1) % client->nodes.count;
     return execution_finish(execution, CLUSTER_OUTCOME_UNKNOWN);
 }
@@ -243,7 +235,7 @@ static enum attempt_end execution_judge_readonly(struct execution *execution)
 {
     struct server_redirect master = {0};
     if (execution_find_master(execution, &master) != NODE_CONNECTION_OK) {
-        cluster_client_disconnect(execution->client);
+        cluster_contact_disconnect(execution->client);
     }
     return master.target.port != 0 ? execution_follow(execution, &master)
                                    : execution_finish(execution, CLUSTER_OUTCOME_ANSWERED);
@@ -378,7 +370,7 @@ static enum attempt_end execution_attempt(struct execution *execution)
     execution_note_time(execution, end, took_ms);
     execution->deadline.at_ms += blocks_ms > 0 && end == ATTEMPT_MOVED ? took_ms : 0;
     if (early) {
-        cluster_client_disconnect(client); /* half a request is in it */
+        cluster_contact_disconnect(client); /* half a request is in it */
     }
     return end;
 }
@@ -444,7 +436,7 @@ static void client_remember_login(struct cluster_client *client, const struct co
     client->is_nobody = false;
     if (!node_access_is_current(client->options.access, &client->connection, deadline) ||
         cluster_contact_introduce(client, deadline, &denial) != NODE_CONNECTION_OK) {
-        cluster_client_disconnect(client);
+        cluster_contact_disconnect(client);
     }
     answer_deinit(&denial);
 }
@@ -498,7 +490,7 @@ bool cluster_client_learn_commands(struct cluster_client *client, uint64_t timeo
             answer_deinit(&answer);
             return true;
         }
-        cluster_client_disconnect(client);
+        cluster_contact_disconnect(client);
         if (did == NODE_CONNECTION_CANCELLED || did == NODE_CONNECTION_DENIED) {
             return false;
         }

@@ -18,20 +18,13 @@
 #ifndef CLUSTER_CLIENT_H
 #define CLUSTER_CLIENT_H
 
-#include "answer.h"
-#include "command_list.h"
-#include "database_choice.h"
-#include "endpoint.h"
-#include "node_access.h"
-#include "node_connection.h"
+#include "cluster_contact.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 enum {
     CLUSTER_CLIENT_REDIRECTS_MAX = 16, /* of one command */
-    CLUSTER_CLIENT_ATTEMPT_MS_MAX =
-        1000, /* for a node to take a connection and say who it is, if there are others */
     CLUSTER_CLIENT_ERROR_BYTES_MAX = 640,
 };
 
@@ -52,28 +45,6 @@ struct cluster_result {
     uint32_t attempts; /* how many times the whole command was sent */
 };
 
-struct cluster_client_options {
-    uint64_t timeout_ms;        /* of one command, everything included */
-    int protocol;               /* 2 or 3 */
-    unsigned database;          /* until SELECT chooses another one */
-    int cancel_fd;              /* see deadline.h; -1: none */
-    struct node_access *access; /* learns of AUTH and HELLO that are executed */
-    bool wants_master;          /* no command is sent to a port that calls itself a replica */
-};
-
-struct cluster_client {
-    struct cluster_client_options options;
-    struct endpoint_list nodes; /* the given ones first */
-    size_t position;            /* of the node to ask next, or that is connected */
-    struct node_connection connection;
-    bool ready;          /* connected and introduced */
-    bool is_nobody;      /* ... only to log in, which has not been done yet */
-    bool may_be_replica; /* ... at a port without CLUSTER SLOTS, which was not asked for its role yet */
-    bool nodes_learnt;   /* CLUSTER SLOTS was answered by somebody */
-    struct database_choice choice;
-    struct command_list commands;
-};
-
 void cluster_client_init(struct cluster_client *client, const struct endpoint_list *nodes,
                          const struct cluster_client_options *options);
 void cluster_client_deinit(struct cluster_client *client);
@@ -89,8 +60,6 @@ static inline void cluster_client_go_to(struct cluster_client *client, const str
 
     client->position = position < client->nodes.count ? position : client->position;
 }
-/* The next command opens a new connection. */
-void cluster_client_disconnect(struct cluster_client *client);
 
 /* Fills client->commands with everything that a node says about its commands. False: nobody could be asked;
  * not grave. */

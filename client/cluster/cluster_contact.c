@@ -7,6 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
+void cluster_contact_disconnect(struct cluster_client *client)
+{
+    node_connection_close(&client->connection);
+    client->ready = client->is_nobody = false;
+    database_choice_note_disconnect(&client->choice);
+}
+
 void cluster_contact_fill_host(const struct cluster_client *client, struct endpoint *endpoint)
 {
     const struct endpoint *peer = &client->connection.peer;
@@ -45,7 +52,7 @@ static void client_learn_nodes(struct cluster_client *client, const struct answe
 struct deadline cluster_contact_attempt_deadline(const struct cluster_client *client,
                                                  const struct deadline *deadline)
 {
-    uint64_t limit = client->nodes.count > 1 ? CLUSTER_CLIENT_ATTEMPT_MS_MAX : client->options.timeout_ms;
+    uint64_t limit = client->nodes.count > 1 ? CLUSTER_CONTACT_ATTEMPT_MS_MAX : client->options.timeout_ms;
     return deadline_within(deadline, limit);
 }
 
@@ -105,7 +112,7 @@ enum node_connection_result cluster_contact_connect(struct cluster_client *clien
     if (usable) {
         return NODE_CONNECTION_OK;
     }
-    cluster_client_disconnect(client);
+    cluster_contact_disconnect(client);
     client->is_nobody = as_nobody;
     struct deadline attempt = cluster_contact_attempt_deadline(client, deadline);
     enum node_connection_result result =

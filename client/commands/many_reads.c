@@ -38,7 +38,7 @@ static size_t ask_at_once(struct cluster_client *client, const struct command_li
         }
     }
     if (answered < asked) {
-        cluster_client_disconnect(client); /* replies may still come */
+        cluster_contact_disconnect(client); /* replies may still come */
     }
     byte_buffer_deinit(&requests);
     return answered;

@@ -47,8 +47,8 @@ bool script_calls_are_at_replica(const struct scripting *scripting)
            role_ports_is_at_replica(scripting->client);
 }
 
-/* As in Redis, a replica's port and maxmemory stop no script halfway: one with flags is refused before it runs, and one without
- * at its first write. */
+/* As in Redis, a script with flags is refused before it runs, and one without at its first write. So neither
+ * maxmemory nor a replica's port stops one halfway. */
 static const char *refuse_script(void *context, uint32_t flags)
 {
     struct scripting *scripting = context;
