@@ -214,9 +214,8 @@ const struct advice_row advice_rows[] = {
      .text = "maxmemory-policy evicts nothing, because no database is a cache, so writes will get -OOM at "
              "maxmemory: to allow eviction in database 0, run CONFIG SET cache-databases 0"},
     {"stored-value-differs",
-     .text = "the node's settings have a value that does not count, because the cluster has stored another "
-             "one (the log of the node names both): run CONFIG SET to change the cluster's value, or take "
-             "the setting away from the node"},
+     .text = "a setting of the node does not count, because the cluster has stored another value (the log of "
+             "the node names both): take the setting away, or give the cluster its value with CONFIG SET"},
     {"old-secret-accepted",
      .text = "members still get in with the old secret, or with none: when all have the new one, CONFIG SET "
              "old-secret-file '' on each, and remove old-secret-file from their settings"},

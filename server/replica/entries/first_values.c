@@ -46,6 +46,7 @@ static void add_in_front(struct replica *replica, const struct command_call *cal
     const struct batch_list behind = *unsealed;
     *unsealed = (struct batch_list){0};
     batch_add_write(replica, (struct requester){0}, call);
+    assert(unsealed->count == 1 && unsealed->first != NULL);
     unsealed->first->has_first_values = true;
     if (behind.first != NULL) {
         unsealed->first->number = behind.first->number; /* numbers never fall along the list */

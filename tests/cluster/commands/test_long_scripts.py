@@ -4,6 +4,7 @@ import threading
 
 import pytest
 
+from changes import change_on_the_spot
 from kvd_cluster import PATIENCE, Cluster, wait_until
 from resp import Connection, ErrorReply
 
@@ -118,7 +119,7 @@ ENDLESS = "redis.call('SET', 'a', 1) while true do end"
 @pytest.fixture
 def busy_leader(cluster):
     leader = cluster.wait_for_leader()
-    assert leader.command("CONFIG", "SET", "lua-time-limit", 10) == "OK"
+    change_on_the_spot(leader, lua_time_limit=10)
     yield leader
     with leader.connect_as_administrator() as administrator:
         administrator.command("SCRIPT", "KILL")
@@ -170,7 +171,8 @@ def test_the_plain_clients_of_a_follower_are_told_so_too(cluster, busy_leader, r
         assert other.command("CONFIG", "GET", "lua-time-limit") == [b"lua-time-limit", b"10"]
         assert "killed" in runner.read_reply() and runner.read_reply() == "PONG"
         assert other.command("EXISTS", "a", "b") == 0
-    assert [node.command("CONFIG", "SET", "lua-time-limit", 0) for node in (follower, second)] == ["OK", "OK"]
+    for node in follower, second:
+        change_on_the_spot(node, lua_time_limit=0)
 
 
 def test_each_node_tells_which_function_runs(cluster):

@@ -2,6 +2,7 @@
 
 import pytest
 
+from changes import change_on_the_spot
 from kvd_cluster import EXIT_USAGE, PATIENCE, STEADY, Cluster, run_kvd, wait_until
 from redis_reference import RedisReference
 from resp import Connection, ErrorReply
@@ -171,7 +172,7 @@ def test_a_follower_with_a_lower_limit_takes_what_the_leader_would_take(cluster)
     set_limit(addresses_of(cluster), 0)
     with connect(strict) as refused, connect(cluster.wait_for_leader()) as taken:
         refused.command("EXISTS", "k")  # now it has applied the cluster's setting
-        set_limit([strict.address], 1)
+        change_on_the_spot(strict, maxmemory=1)
         wait_until(lambda: refused.command("SET", "k", "a") == "OK", 10, "the follower to hear of the leader's limit")
         assert taken.command("CONFIG", "SET", "maxmemory", 1) == "OK"
         assert refused.pipeline([("GET", "k")]) + [refused.command("SET", "k", "b")] == [b"a", OOM]

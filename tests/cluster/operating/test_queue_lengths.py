@@ -80,6 +80,7 @@ def test_the_names_change_while_a_node_runs(scratch):
             assert isinstance(reply, ErrorReply) and words in reply, (names, reply)
             assert told(node) == expected
 
+        assert node.command("CONFIG", "UNSET", "queues") == "OK"
         file.write_text("queues = %s\n" % ("k" * 1024))
         node.process.send_signal(signal.SIGHUP)
         wait_until(lambda: told(node) == ["queue0:db=0,key=%s,length=0" % ("k" * 1024)], 10, "the names of the file")
