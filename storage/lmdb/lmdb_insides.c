@@ -10,25 +10,25 @@
 
 /* Before you add a version, compare the structs below with its mdb.c, and run the storage tests with it. */
 #if MDB_VERSION_FULL < MDB_VERINT(0, 9, 24) || MDB_VERSION_FULL > MDB_VERINT(0, 9, 36)
-#error                                                                                                       \
-    "kvd needs LMDB 0.9.24 to 0.9.36, and this lmdb.h is of another version. docs/building.md says how to build one."
+#error "kvd needs LMDB 0.9.24 to 0.9.36, but lmdb.h has another version. docs/building.md says what to do."
 #endif
 
 /* No function leads to the list, so this knows where it is. Without the list LMDB takes those pages for
  * unchanged ones, and would copy one that it changes again. */
 void lmdb_insides_end_transaction(MDB_txn *transaction)
 {
+#if MDB_VERSION_PATCH == 24
     enum { ID = 3, ENVIRONMENT = 4, LIST = 8 }; /* words of the transaction */
     void *words[LIST + 1];
-    if (MDB_VERSION_FULL != MDB_VERINT(0, 9, 24)) {
-        return;
-    }
     memcpy((void *)words, transaction, sizeof words);
     assert((uintptr_t)words[ID] == mdb_txn_id(transaction) && words[ENVIRONMENT] == mdb_txn_env(transaction));
     if (words[LIST] != NULL) {
         free((size_t *)words[LIST] - 1); /* its capacity comes first */
         ((void **)transaction)[LIST] = NULL;
     }
+#else
+    (void)transaction;
+#endif
 }
 
 /* MDB_env. */
