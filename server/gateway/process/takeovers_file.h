@@ -1,11 +1,11 @@
 /* takeovers_file.h: keeps the ids of replaced clusters (replaced_clusters.h) through a restart.
  *
- * The file has an id on each line, and new ones are appended. It is the `state-file`, if that is set: the
- * operator has asked for it, so the gateway does not start without it.
+ * The file has an id on each line. It is the `state-file`, if that is set: the operator has asked for it, so
+ * the gateway does not start without it.
  *
  * Otherwise it is GATEWAY_TAKEOVERS_FILE in the working directory. Nobody has asked for that one. So it
  * appears only at the first takeover, and no trouble with it stops the gateway. All gateways of the directory
- * share it. A gateway that gets a `state-file` later copies the ids from it.
+ * share it, and only append to it. A gateway that gets a `state-file` later copies the ids from it.
  */
 #ifndef TAKEOVERS_FILE_H
 #define TAKEOVERS_FILE_H
