@@ -12,6 +12,8 @@
 enum { VALUE_COPIES = 2, WHOLE_COPIES = 16 }; /* that a node may hold at a time */
 
 #define BY_MEMORY " with this node's memory (request-memory)"
+/* APPEND makes strings beyond that limit, so DUMP gives what RESTORE cannot take. */
+#define IN_PARTS ". Move a longer string in parts, with GETRANGE and APPEND"
 
 const struct resp_limits REQUEST_LIMITS = {
     .inline_bytes_max = 64 * 1024,
@@ -37,10 +39,12 @@ struct limit {
     const char *reason;
 };
 
-static struct limit limit_of_value(uint64_t memory)
+static struct limit limit_of_value(uint64_t memory, bool may_be_dump)
 {
     const uint64_t bytes = request_value_bytes_max(memory);
-    return (struct limit){bytes, bytes < PIECES_BYTES_MAX ? BY_MEMORY : ""};
+    return (struct limit){bytes, bytes >= PIECES_BYTES_MAX ? ""
+                                 : may_be_dump             ? BY_MEMORY IN_PARTS
+                                                           : BY_MEMORY};
 }
 
 static struct limit limit_of_whole(uint64_t memory, const struct command *command, bool is_inside)
@@ -78,7 +82,7 @@ static const char *check_sum(uint64_t bytes, struct limit limit, char buffer[COM
 const char *request_sizes_refuse_early(uint64_t memory, const struct resp_parser *parser,
                                        char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    const struct limit limit = limit_of_value(memory);
+    const struct limit limit = limit_of_value(memory, true);
     const uint64_t argument_bytes = parser->bulk_size_known ? parser->bulk_size : 0;
     const char *error = argument_bytes > limit.bytes + DUMP_PAYLOAD_FRAME_BYTES
                             ? refuse_value(argument_bytes, limit, buffer)
@@ -98,7 +102,8 @@ const char *request_sizes_refuse(uint64_t memory, const struct command_call *cal
                                  char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const struct command *command = call->command;
-    const struct limit value = limit_of_value(memory), whole = limit_of_whole(memory, command, is_inside);
+    const struct limit value = limit_of_value(memory, (command->flags & COMMAND_CARRIES_DUMP) != 0),
+                       whole = limit_of_whole(memory, command, is_inside);
     const struct limit most = (command->flags & COMMAND_TAKES_LARGE) != 0 && !is_inside ? value : whole;
     uint64_t bytes = 0;
     for (uint32_t i = 1; i < call->count; i++) {

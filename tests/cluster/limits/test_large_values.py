@@ -79,6 +79,17 @@ def test_limits_name_their_cause(nodes):
         assert client.command("EXISTS", "k") == 0
 
 
+def test_a_string_that_has_grown_beyond_the_limit_moves_as_the_error_of_restore_says():
+    with Cluster(1, {"request-memory": "32MiB"}, plain=True) as cluster, plain(cluster.node(1)) as client:
+        for part in (bytes(5 * MIB), VALUE[:5 * MIB]):
+            assert client.pipeline([("SET", "k", part), ("APPEND", "k", part), ("DEL", "copy")])[1] == 10 * MIB
+            reply = client.command("RESTORE", "copy", 0, client.command("DUMP", "k"))
+            assert "value is too long" in reply and "in parts, with GETRANGE and APPEND" in reply
+            for at in (0, 5 * MIB):
+                client.command("APPEND", "copy", client.command("GETRANGE", "k", at, at + 5 * MIB - 1))
+            assert client.command("GET", "copy") == part + part
+
+
 def test_uploads_take_turns_and_leave_nothing(nodes):
     def store(number):
         with plain(nodes[number % 2]) as client:
