@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 enum {
     STEP_BYTES_MIN = 1 << 20, /* the file grows by at least this, so that it grows seldom */
@@ -130,6 +131,22 @@ static uint64_t needed_at_end(const struct account *account, uint64_t free_bytes
     return account->list_bytes + (rest > free_bytes ? rest - free_bytes : 0);
 }
 
+/* The room that a trial leaves, for one small transaction. */
+static uint64_t last_bytes(const struct account *account)
+{
+    return account->list_bytes + SPACE_SMALL_PAGES * account->page_bytes;
+}
+
+static void note_room(struct space_reserve *reserve, const struct account *account, uint64_t free_bytes)
+{
+    const uint64_t room = room_at_end(reserve, account);
+    /* Without fallocate() the room is that of the disk. It counts here only if the space is low. */
+    const uint64_t end =
+        account->end_bytes + (reserve->unsupported && !atomic_load(&reserve->low) ? 0 : room);
+    atomic_store(&reserve->room_bytes, room + free_bytes);
+    atomic_store(&reserve->capacity_bytes, end > last_bytes(account) ? end - last_bytes(account) : 0);
+}
+
 /* ---- writing ahead ---- */
 
 /* Writes zeros behind LMDB's end, where no pages are yet. Errors are ignored: if the disk fails, the
@@ -195,7 +212,7 @@ enum storage_status space_reserve_open(struct space_reserve *reserve, MDB_env *e
         return storage_fail_errno(error, directory, "allocate data.mdb");
     }
     reserve->allocated_bytes = wanted;
-    atomic_store(&reserve->room_bytes, room_at_end(reserve, &account));
+    note_room(reserve, &account, 0);
     return STORAGE_OK;
 }
 
@@ -274,7 +291,7 @@ enum storage_status space_reserve_ensure(struct space_reserve *reserve, const st
         end_for(&account, room) - account.end_bytes >= needed_at_end(&account, free.usable, ample);
     /* Free pages that cannot be used yet are room too: later transactions can have them. */
     atomic_store(&reserve->low, !is_whole && room < needed_at_end(&account, free.later, whole));
-    atomic_store(&reserve->room_bytes, room + free.later);
+    note_room(reserve, &account, free.later);
     uint64_t needed = needed_at_end(&account, free.usable, least);
     bool at_limit =
         reserve->allocated_bytes >= account.limit_bytes; /* then LMDB itself says when it is full */
@@ -288,7 +305,8 @@ enum storage_status space_reserve_ensure(struct space_reserve *reserve, const st
                         reserve->directory, (unsigned long long)needed, (unsigned long long)room);
 }
 
-/* Room for one small transaction is left: only that lets others use the pages which this one frees. */
+/* Room for one small transaction is left: only that lets others use the pages which this one frees.
+ * It begins even without room for the likely pages: changes that lie side by side take far fewer. */
 enum storage_status space_reserve_begin_trial(struct space_reserve *reserve, const struct space_need *need,
                                               struct storage_error *error)
 {
@@ -296,12 +314,12 @@ enum storage_status space_reserve_begin_trial(struct space_reserve *reserve, con
     const struct space_need likely = {.pages = need->pages - need->unlikely_pages,
                                       .run_pages = need->run_pages};
     const enum storage_status status = space_reserve_ensure(reserve, &likely, error);
-    if (status != STORAGE_OK) {
+    if (status != STORAGE_OK && status != STORAGE_FULL) {
         return status;
     }
     const struct account account = make_account(reserve, need);
     const uint64_t room = room_at_end(reserve, &account);
-    const uint64_t left = account.list_bytes + SPACE_SMALL_PAGES * account.page_bytes;
+    const uint64_t left = last_bytes(&account);
 
     reserve->has_ample_room = false;
     reserve->is_on_trial = true;
@@ -319,13 +337,34 @@ bool space_reserve_end_trial(struct space_reserve *reserve)
     return was_begun;
 }
 
+enum storage_status space_reserve_give_back(struct space_reserve *reserve, const struct space_need *need,
+                                            struct storage_error *error)
+{
+    const struct account account = make_account(reserve, need);
+    const uint64_t whole = reserve->reserve_bytes + reserve->reserve_bytes / RELIEF_SHARE;
+    const uint64_t end = end_for(&account, needed_at_end(&account, 0, whole));
+    if (reserve->allocated_bytes <= end + STEP_BYTES_MIN) {
+        return STORAGE_OK;
+    }
+    if (ftruncate(file_of(reserve), (off_t)end) != 0) {
+        return storage_fail_errno(error, reserve->directory, "shorten data.mdb");
+    }
+    reserve->allocated_bytes = end;
+    reserve->written_bytes = reserve->written_bytes < end ? reserve->written_bytes : end;
+    note_room(reserve, &account, 0);
+    return STORAGE_OK;
+}
+
 void space_reserve_get(const struct space_reserve *reserve, struct storage_space *space)
 {
+    const uint64_t capacity = atomic_load(&reserve->capacity_bytes); /* first, so that no room counts twice */
     *space = (struct storage_space){
         .low = atomic_load(&reserve->low),
         .is_small = space_reserve_is_small(reserve),
         .reserve_bytes = atomic_load(&reserve->reserve_bytes),
         .room_bytes = atomic_load(&reserve->room_bytes),
+        .full_reserve_bytes = reserve->full_bytes,
+        .capacity_bytes = capacity,
         .disk_free_bytes = disk_free_bytes(file_of(reserve)),
     };
 }

@@ -43,6 +43,7 @@ struct space_reserve {
     bool is_on_trial;
     atomic_bool low;
     _Atomic uint64_t room_bytes;
+    _Atomic uint64_t capacity_bytes;
 };
 
 /* The most that one transaction may write. */
@@ -69,12 +70,17 @@ enum storage_status space_reserve_open(struct space_reserve *reserve, MDB_env *e
 enum storage_status space_reserve_ensure(struct space_reserve *reserve, const struct space_need *need,
                                          struct storage_error *error) STORAGE_MUST_CHECK;
 
-/* After STORAGE_FULL. STORAGE_OK: there is room without the unlikely pages. Until space_reserve_end_trial(),
- * a transaction that needs more than there is gets MDB_MAP_FULL, and changes nothing. */
+/* After STORAGE_FULL. Extends the file for all but the unlikely pages, if the disk has them. STORAGE_OK:
+ * until space_reserve_end_trial(), a transaction that needs more than there is gets MDB_MAP_FULL, and changes
+ * nothing. */
 enum storage_status space_reserve_begin_trial(struct space_reserve *reserve, const struct space_need *need,
                                               struct storage_error *error) STORAGE_MUST_CHECK;
 /* False: none was begun. */
 bool space_reserve_end_trial(struct space_reserve *reserve);
+
+/* Shortens the file, if it has more room at its end than this need and the reserve take. */
+enum storage_status space_reserve_give_back(struct space_reserve *reserve, const struct space_need *need,
+                                            struct storage_error *error) STORAGE_MUST_CHECK;
 
 static inline bool space_reserve_is_small(const struct space_reserve *reserve)
 {

@@ -349,6 +349,7 @@ static bool put_in_draft(struct map *map, struct map_part *part, const struct ma
     struct write_buffer *draft = map_draft_of(map, part);
     part->draft_keys += (uint64_t)((value != NULL) - was_there);
     if (value != NULL) {
+        draft->created_count += was_there ? 0 : 1;
         write_buffer_put(draft, name->hash, name->bytes, name->size, value, 0);
     } else if (was_there) {
         write_buffer_delete(draft, name->hash, name->bytes, name->size);

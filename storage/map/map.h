@@ -271,7 +271,8 @@ uint64_t map_checkpoint_progress(const struct map *map);
 void map_checkpoint_try_again(struct map *map, struct map_checkpoint *checkpoint);
 /* After STORAGE_FULL, instead: undoes the freeze. The two tables become one. The next checkpoint may then
  * need less room, for keys may have been deleted meanwhile. False: it would take too long (more than 8 MiB,
- * or 20,000 keys and nodes), or views need the tables. Nothing has changed then. */
+ * or 20,000 keys and nodes, in databases that were not cleared), or views need the tables. Nothing has
+ * changed then. */
 bool map_thaw(struct map *map, struct map_checkpoint *checkpoint) STORAGE_MUST_CHECK;
 /* After a successful write. From now on reads see it in LMDB, and the frozen table is retired. */
 void map_checkpoint_finish(struct map *map, struct map_checkpoint *checkpoint);
@@ -284,6 +285,7 @@ void map_free_retired_memory(struct map *map);
 /* The most that the checkpoints of everything buffered now may take on the disk. */
 struct map_room {
     uint64_t pages, run_pages; /* as of struct space_need */
+    bool gives_back;           /* for map_reserve_room(): the disk gets back what the file has beyond that */
 };
 void map_get_room_wanted(const struct map *map, struct map_room *room);
 /* Reserves that room. Also has the kernel drop the pages that the last checkpoint has replaced from the page

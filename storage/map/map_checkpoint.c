@@ -354,12 +354,23 @@ static void end_checkpoint(struct map *map)
     map->checkpoint.is_begun = false;
 }
 
+static bool is_thaw_quick(const struct map *map)
+{
+    struct tables_size frozen = {0}, active = {0};
+    for (unsigned i = 0; i < map->used_count; i++) {
+        const struct write_buffer *table = map_visible_frozen(map->used[i]);
+        if (table != NULL) {
+            count_table(&frozen, table);
+            count_table(&active, map->used[i]->active);
+        }
+    }
+    return frozen.bytes + active.bytes <= THAW_BYTES_MAX && frozen.entries <= THAW_KEYS_MAX;
+}
+
 bool map_thaw(struct map *map, struct map_checkpoint *checkpoint)
 {
-    const struct tables_size frozen = size_of_frozen(map);
     assert(checkpoint == &map->checkpoint && checkpoint->is_begun && !checkpoint->written);
-    if (frozen.bytes + size_of_active(map).bytes > THAW_BYTES_MAX || frozen.entries > THAW_KEYS_MAX ||
-        map->views.count > 0) {
+    if (!is_thaw_quick(map) || map->views.count > 0) {
         return false;
     }
     map_forget_puts(map, map_moment(map));
@@ -499,7 +510,10 @@ enum storage_status map_reserve_room(struct map *map, const struct map_room *roo
 {
     const struct space_need need = {.pages = room->pages, .run_pages = room->run_pages};
     map_store_evict_freed_pages(map->store);
-    return map_store_reserve(map->store, &need, error);
+    const enum storage_status status = map_store_reserve(map->store, &need, error);
+    return status == STORAGE_OK && room->gives_back
+               ? space_reserve_give_back(&map->store->space, &need, error)
+               : status;
 }
 
 void map_get_space(const struct map *map, struct storage_space *space)

@@ -50,6 +50,28 @@ uint64_t map_draft_bytes(const struct map *map)
     return bytes;
 }
 
+uint64_t map_draft_disk_bytes(const struct map *map)
+{
+    static const struct map_row_share NO_ROWS[MAP_ROWS_COUNT];
+    const struct write_buffer *tables[MAP_DATABASES] = {NULL};
+    const uint64_t without = map_store_need(map->store, tables, NO_ROWS).pages;
+    for (unsigned i = 0; i < map->used_count; i++) {
+        tables[map_part_number(map, map->used[i])] = map->used[i]->draft;
+    }
+    return (max_u64(map_store_need(map->store, tables, NO_ROWS).pages, without) - without) *
+           map_page_bytes(map);
+}
+
+uint64_t map_page_bytes(const struct map *map)
+{
+    return map->store->page_bytes;
+}
+
+bool map_has_readers(const struct map *map)
+{
+    return atomic_load(&map->store->snapshots_count) > 0;
+}
+
 void map_renew_guesses(struct map *map)
 {
     map->guesses_count = 0;

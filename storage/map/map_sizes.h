@@ -16,6 +16,12 @@ uint64_t map_used_bytes(const struct map *map);
 
 /* Memory that the draft takes. */
 uint64_t map_draft_bytes(const struct map *map);
+/* The most that its changes would add to a checkpoint, in bytes on the disk. */
+uint64_t map_draft_disk_bytes(const struct map *map);
+
+uint64_t map_page_bytes(const struct map *map);
+/* Snapshots or views read the file, so a checkpoint cannot use all pages that are free. */
+bool map_has_readers(const struct map *map);
 
 /* A request may name a million keys, and the loop cannot pause while it looks at their sizes. So it may look
  * at MAP_GUESSES_MAX of them in each turn. The others count as not in memory. */

@@ -175,8 +175,9 @@ enum storage_status map_snapshot_get_pinned_bytes(const struct map_snapshot *sna
  * reserve. */
 bool map_snapshot_fills_disk(const struct map_snapshot *snapshot)
 {
-    enum { LEFT_PART = 8 };  /* of the room that it has taken */
-    enum { FULL_TRIES = 3 }; /* a checkpoint's next try may find recycled pages, and sweeps less */
+    enum { LEFT_PART = 8 };   /* of the room that it has taken */
+    enum { FULL_TRIES = 3 };  /* a checkpoint's next try may find recycled pages, and sweeps less */
+    enum { PINNED_PART = 8 }; /* of the reserve: with less, its end would not help a checkpoint */
     const struct map_store *store = snapshot->store;
     uint64_t file_bytes = 0, pinned = 0, freed = 0;
 
@@ -189,7 +190,8 @@ bool map_snapshot_fills_disk(const struct map_snapshot *snapshot)
     const uint64_t taken = min_u64(pinned, snapshot->room_bytes - min_u64(snapshot->room_bytes, room));
 
     return (taken > store->space.reserve_bytes && room < taken / LEFT_PART) ||
-           (pinned > store->space.reserve_bytes && atomic_load(&store->full_count) >= FULL_TRIES) ||
+           (pinned > store->space.reserve_bytes / PINNED_PART &&
+            atomic_load(&store->full_count) >= FULL_TRIES) ||
            (atomic_load(&store->space.low) && file_bytes > snapshot->file_bytes + store->space.reserve_bytes);
 }
 

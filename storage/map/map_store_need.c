@@ -10,8 +10,8 @@
  *   what write_buffer.page_bytes counts.
  * - A large value gets pages of its own.
  *
- * Few neighbours change, and few old pages split. Those pages are unlikely: a checkpoint that lacks only them
- * is tried all the same, or deletions would often wait for room that they do not need.
+ * Few neighbours change, and few old pages split. Those pages are unlikely. A checkpoint that lacks room is
+ * tried all the same (space_reserve.h), or deletions would often wait for room that they do not need.
  *
  * Pages that it frees, as FLUSHALL does, count for nothing here. Which free pages it may use, and the list
  * of them, are the affair of space_reserve.h.
@@ -42,6 +42,12 @@ struct tally {
 static uint64_t pages_for(const struct map_store *store, uint64_t bytes)
 {
     return (bytes + store->page_bytes - 1) / store->page_bytes;
+}
+
+/* Scattered deletions leave free pages that lie alone. Those are room for all but large records. */
+static uint64_t run_for(const struct map_store *store, uint64_t bytes)
+{
+    return bytes <= store->page_bytes / 2 ? 1 : bytes / store->page_bytes + 2;
 }
 
 static void add_pages(struct tally *tally, uint64_t most, uint64_t likely)
@@ -181,14 +187,15 @@ struct space_need map_store_need(const struct map_store *store, const struct wri
     struct space_need need = {
         .pages = tally.pages + MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
         .unlikely_pages = tally.unlikely_pages,
-        .run_pages = (MAP_RECORD_HEAD_BYTES + tally.value_bytes_max) / page + 2,
+        .run_pages = run_for(store, MAP_RECORD_HEAD_BYTES + tally.value_bytes_max),
         .optional_pages = tally.optional_pages + ample_expiry - expiry,
     };
     for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
-        const uint64_t pages =
-            rows[kind].has_changed ? (MAP_ROW_HEAD_BYTES + (uint64_t)rows[kind].size) / page + 2 : 0;
-        need.pages += pages;
-        need.run_pages = need.run_pages > pages ? need.run_pages : pages;
+        const uint64_t bytes = MAP_ROW_HEAD_BYTES + (uint64_t)rows[kind].size;
+        if (rows[kind].has_changed) {
+            need.pages += bytes / page + 2;
+            need.run_pages = max_u64(need.run_pages, run_for(store, bytes));
+        }
     }
     return need;
 }

@@ -570,6 +570,22 @@ TEST_IN_DIRECTORY(a_tree_that_has_no_room_can_be_removed)
     assert_false(disk.written_beyond);
 }
 
+TEST_IN_DIRECTORY(room_that_was_reserved_in_vain_is_given_back)
+{
+    struct storage_error error = {{0}};
+    disk_reset(64 * MIB);
+    struct map *map = open_map(*state, 2 * MIB);
+    struct storage_space space;
+    struct map_room room = {.pages = 10000};
+    assert_int_equal(map_reserve_room(map, &room, &error), STORAGE_OK);
+    room = (struct map_room){.pages = 256, .gives_back = true};
+    assert_int_equal(map_reserve_room(map, &room, &error), STORAGE_OK);
+    map_get_space(map, &space);
+    assert_false(space.low);
+    assert_in_range(space.room_bytes, 3 * MIB, 4 * MIB);
+    map_close(map);
+}
+
 TEST_IN_DIRECTORY(dead_trees_make_room_in_a_map_whose_disk_stays_full)
 {
     const uint64_t counts[] = {4, 300};
@@ -588,10 +604,12 @@ TEST_IN_DIRECTORY(dead_trees_make_room_in_a_map_whose_disk_stays_full)
             assert_true(try_checkpoint(map) && trees < 100000);
             reserve_room(map);
         }
+        /* Three of each four, all over the table: a leaf that stays half full frees no page. */
+        const int to_remove = trees / 4 * 3;
         int removed = 0;
-        for (int tries = 0; removed < trees / 2 || !map_is_clean(map) || map_has_dead_nodes(map); tries++) {
-            for (int left = map_is_clean(map) ? 200 : 0; left > 0 && removed < trees / 2; left--) {
-                snprintf(key, sizeof key, "%06d", 2 * removed++); /* all over the table */
+        for (int tries = 0; removed < to_remove || !map_is_clean(map) || map_has_dead_nodes(map); tries++) {
+            for (int left = map_is_clean(map) ? 200 : 0; left > 0 && removed < to_remove; left--, removed++) {
+                snprintf(key, sizeof key, "%06d", removed + removed / 3);
                 assert_true(testing_delete(map, key));
             }
             (void)try_checkpoint(map);
