@@ -107,6 +107,26 @@ def test_a_disk_that_is_nearly_full(way):
         site.wait_until_over(advice)
 
 
+@pytest.mark.ends("free-space-for-checkpoint")
+def test_a_follower_that_has_used_up_its_reserve():
+    with SmallDisk(128) as disk, Site(settings={"disk-reserve": "8MiB"}, start=False) as site:
+        site.node(3).directory = os.path.join(disk.path, "data")
+        site.start()
+        disk.take(0)
+        with site.wait_for_leader().connect() as client:
+            assert client.command("SET", "original", os.urandom(300_000)) == "OK"
+
+        def copy(number):  # a full leader hands over
+            return site.wait_for_leader().command("COPY", "original", "{original}%d" % number, "REPLACE") == 1
+
+        for number in range(60):
+            wait_until(lambda: copy(number), 20, "a copy")
+        advice = site.wait_for("free-space-for-checkpoint")
+        assert advice.places["node"] == "3"
+        disk.give_back()
+        site.wait_until_over(advice)
+
+
 @pytest.mark.ends("compact")
 def test_files_that_are_mostly_empty():
     with Site() as site:

@@ -115,6 +115,9 @@ const struct advice_row advice_rows[] = {
                                   .text = "Find out which node has the right data, and replace the other: "
                                           "kvcli replace ID NEW-ID HOST:PORT."},
     [ADVICE_FREE_SPACE] = {"free-space", .text = "Remove keys, or free space on the disk of node {node}."},
+    [ADVICE_FREE_SPACE_FOR_CHECKPOINT] =
+        {"free-space-for-checkpoint",
+         .text = "Free that much space on the disk of node {node}. Removing more keys does not help it."},
     [ADVICE_SET_CLOCK] = {"set-clock", .text = "Set the clock of node {node}."},
 
     /* Damage */

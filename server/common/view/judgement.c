@@ -133,7 +133,14 @@ static void judge_data(struct judgement *judgement, const struct node_view *view
                                       id),
                           view);
     }
-    if (member->low_space) { /* leadership goes to a node that has room, if there is one */
+    if (member->low_space && member->vitals.lacking_bytes > 0) {
+        problem_advise(problem_add(judgement, member->is_leader, "low-space", id,
+                                   "Node %" PRIu64
+                                   " is low on space, and cannot save its changes until %" PRIu64
+                                   " bytes are freed on its disk.",
+                                   id, member->vitals.lacking_bytes),
+                       ADVICE_FREE_SPACE_FOR_CHECKPOINT);
+    } else if (member->low_space) { /* leadership goes to a node that has room, if there is one */
         problem_advise(
             problem_add(judgement, member->is_leader, "low-space", id, "Node %" PRIu64 " is low on space%s.",
                         id,

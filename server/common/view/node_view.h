@@ -78,7 +78,8 @@ struct node_view_vitals {
     bool is_damaged;                             /* it has found damage on its disk */
     char warnings[NODE_VIEW_WARNINGS_BYTES_MAX]; /* about its settings, as those of the node below */
     uint64_t disk_free_bytes, data_bytes, clients, applied_index;
-    uint64_t lag_entries; /* committed, as this node knew, and not applied there when it said so */
+    uint64_t lacking_bytes; /* so much has to be freed on its disk for a checkpoint */
+    uint64_t lag_entries;   /* committed, as this node knew, and not applied there when it said so */
     uint64_t reads_per_second, writes_per_second; /* that it answered */
     uint64_t read_p99_us, write_p99_us;           /* from request to reply; 0: there were none */
 };

@@ -21,6 +21,7 @@
 #include "backup.h"
 #include "caches.h"
 #include "disk_space.h"
+#include "disk_steps.h"
 #include "join.h"
 #include "minimum.h"
 #include "peers.h"
@@ -134,7 +135,8 @@ static bool is_due(const struct replica *replica)
     return map_is_freeze_due(replica->map) || (!is_replaying(replica) && has_grown(replica)) ||
            disk_space_wants_checkpoint(replica) || backup_wants_checkpoint(replica) ||
            replica->disk_space->checkpoint_is_full || is_urgent(replica) || is_idle(replica) ||
-           replica->now_ms >= sweep_ms(replica) || has_outgrown_data(replica);
+           replica->now_ms >= sweep_ms(replica) || has_outgrown_data(replica) ||
+           disk_steps_want_checkpoint(replica);
 }
 
 bool checkpoint_has(const struct replica *replica, uint64_t index)
@@ -160,7 +162,8 @@ static bool is_waited_for(const struct replica *replica)
 {
     return replica->shutting_down || replica->stopping || snapshot_is_taking_over(replica) ||
            backup_wants_checkpoint(replica) || disk_space_wants_checkpoint(replica) ||
-           disk_space_waits_for_checkpoint(replica) || is_urgent(replica);
+           disk_space_waits_for_checkpoint(replica) || is_urgent(replica) ||
+           disk_steps_want_checkpoint(replica);
 }
 
 /* Of the way to the next checkpoint; or of what may be added to the frozen changes. */
@@ -260,8 +263,9 @@ void checkpoint_on_done(struct replica *replica, const struct disk_job *job)
         replica_note_map_failure(replica, job->status, job->error.text);
         return;
     }
-    disk_space_note_map(replica, job);
     disk_space_note_checkpoint(replica, job->status == STORAGE_OK);
+    disk_space_note_map(replica, job);
+    disk_steps_note_checkpoint(replica, job->status == STORAGE_OK);
     if (job->status == STORAGE_FULL) {
         if (map_thaw(replica->map, checkpointing->frozen)) {
             checkpointing->frozen = NULL;
@@ -281,6 +285,7 @@ void checkpoint_on_done(struct replica *replica, const struct disk_job *job)
 void checkpoint_on_map_replaced(struct replica *replica)
 {
     replica->checkpointing->frozen = NULL; /* it is never written */
+    disk_steps_note_checkpoint(replica, true);
     replica->checkpointing->last_write_ms = replica->now_ms;
 }
 

@@ -4,13 +4,17 @@
  * When one of the reserves is not whole, the node is *low on space*. It goes on, and uses the reserve:
  * - A leader refuses commands that make the data grow if it is low itself, or if fewer than a majority of the
  *   voters have room. Deletions go on, and checkpoints follow soon, so that they make room.
+ *   They go in steps that fit (disk_steps.c).
  * - A leader that is low hands leadership over, if a majority of the voters has room.
- * - The log keeps only the entries that members still lack.
+ * - The log keeps only the entries that members still lack, and not even those if it stays full.
  *
  * A write that finds no room waits and is tried again. Nothing is lost: what it would promise is not said
  * before it is on disk. A follower that is low goes on while others have room. When its reserve is used up,
  * it waits for room on its disk: deletions cannot help, because they stand in the log behind the write that
  * has no room. A node that is low looks for room again and again, so all of this ends by itself.
+ *
+ * The writes that made it low may have been refused halfway. So meanwhile, and for a minute afterwards, map
+ * and log give back to the disk what they do not need.
  *
  * A new node has small reserves. It looks at the disk now and then, so that it takes the full ones, or is
  * low, before a large write comes. The log's reserve follows that of the map, for deletions must fit into it.
@@ -29,6 +33,7 @@
 #include "disk_space.h"
 
 #include "caches.h"
+#include "disk_steps.h"
 #include "minimum.h"
 #include "peers.h"
 #include "replica_state.h"
@@ -43,6 +48,7 @@
 
 enum {
     CHECK_INTERVAL_MS = 250,
+    GIVE_BACK_MS = 60 * 1000,
     CHECKPOINT_INTERVAL_MS = 20, /* while low: many small checkpoints find room where a large one does not */
     ROOM_STEP_PAGES = 256, /* reserved beyond what the map asks for, so that not every key needs a job */
     ROOM_STEP_SHARE = 16,  /* and such a share of it */
@@ -92,6 +98,7 @@ static void note(struct replica *replica, struct storage_space *known, const str
     if (found->low == was_low) {
         return;
     }
+    replica->disk_space->gives_back_ms = replica->now_ms + GIVE_BACK_MS;
     replica_log(replica, found->low ? REPLICA_LOG_WARNING : REPLICA_LOG_INFO,
                 found->low ? "low-space" : "low-space-ended", "store=%s room_bytes=%llu disk_free_bytes=%llu",
                 store, (unsigned long long)found->room_bytes, (unsigned long long)found->disk_free_bytes);
@@ -133,6 +140,7 @@ void disk_space_note_log(struct replica *replica, const struct disk_job *job)
     if (job->status == STORAGE_FULL && job->sequence > 0 && !replica->log_is_full) {
         replica_log(replica, REPLICA_LOG_WARNING, "log-write-waits",
                     "reason=\"no room for it\" room_bytes=%llu", (unsigned long long)job->space.room_bytes);
+        replica->disk_space->log_full_ms = replica->now_ms;
     }
     if (job->sequence > 0) {
         replica->log_is_full = job->status == STORAGE_FULL;
@@ -144,6 +152,7 @@ void disk_space_note_log(struct replica *replica, const struct disk_job *job)
     /* A write that only made room is followed at once, by another such write or by the one that waits for
      * room. */
     bool made_room = job->sequence == 0 && (job->write.compact_to > 0 || replica->log_is_full);
+    replica->disk_space->log_may_shrink &= made_room || job->sequence > 0;
     replica->disk_space->log_check_ms = replica->now_ms + (made_room ? 0 : CHECK_INTERVAL_MS);
 }
 
@@ -268,29 +277,35 @@ void disk_space_fill_view(const struct replica *replica, struct node_view *view)
     view->log_limit_bytes = log.map_bytes / LOG_SHARES * LOG_SHARES_SHORT;
 }
 
-static bool is_low(const struct replica *replica, raft_node_id id)
+/* `bytes`: it also needs so much room, if it has said how much it has. */
+static bool is_low(const struct replica *replica, raft_node_id id, uint64_t bytes)
 {
+    if (id == replica->options.node_id) {
+        return replica->is_low_on_space || (bytes > 0 && disk_steps_limits(replica)->room < bytes);
+    }
     const struct peer *peer = peers_find(replica, id);
-    return id == replica->options.node_id ? replica->is_low_on_space : peer != NULL && peer->report.low_space;
+    return peer != NULL &&
+           (peer->report.low_space || (peer->vitals.room_bytes != 0 && peer->vitals.room_bytes < bytes));
 }
 
 /* True for no voters: a node that has just joined does not know them yet. */
-static bool has_room(const struct replica *replica, const raft_node_id *voters, uint32_t count)
+static bool has_room(const struct replica *replica, const raft_node_id *voters, uint32_t count,
+                     uint64_t bytes)
 {
     uint32_t with_room = 0;
     for (uint32_t i = 0; i < count; i++) {
-        with_room += is_low(replica, voters[i]) ? 0 : 1;
+        with_room += is_low(replica, voters[i], bytes) ? 0 : 1;
     }
     return count == 0 || with_room > count / 2;
 }
 
 /* More than half of the voters have room, as far as this node knows. While the voters change, this must hold
  * for the old ones and for the new ones. */
-static bool has_majority_room(const struct replica *replica)
+static bool has_majority_room(const struct replica *replica, uint64_t bytes)
 {
     const struct raft_membership *members = raft_get_membership(replica->raft);
-    return has_room(replica, members->voters, members->voters_count) &&
-           has_room(replica, members->outgoing, members->outgoing_count);
+    return has_room(replica, members->voters, members->voters_count, bytes) &&
+           has_room(replica, members->outgoing, members->outgoing_count, bytes);
 }
 
 /* Asked by the leader, and by other nodes before they send it a command. */
@@ -302,17 +317,28 @@ const char *disk_space_refuses_growth(const struct replica *replica)
     if (is_map_short(replica)) {
         return MAP_ERROR;
     }
-    if ((replica->is_low_on_space && replica_leads(replica)) || !has_majority_room(replica)) {
+    if ((replica->is_low_on_space && replica_leads(replica)) || !has_majority_room(replica, 0)) {
         return replica->disk_space->log_is_short ? LOG_ERROR : DISK_ERROR;
     }
     return NULL;
+}
+
+/* Pieces that were written in vain would leave the files larger. Meanwhile the log holds some of them, and
+ * small reserves become whole. */
+const char *disk_space_refuses_upload(const struct replica *replica, uint64_t bytes)
+{
+    enum { LOG_PART = 4 };
+    const struct disk_space *space = replica->disk_space;
+    const uint64_t reserves =
+        space->map.full_reserve_bytes + space->log.full_reserve_bytes - space->log.reserve_bytes;
+    return has_majority_room(replica, bytes + bytes / LOG_PART + reserves) ? NULL : DISK_ERROR;
 }
 
 /* ---- leadership ---------------------------------------------------------------------------------- */
 
 bool disk_space_may_hand_over(const struct replica *replica)
 {
-    return replica->is_low_on_space && replica_leads(replica) && has_majority_room(replica) &&
+    return replica->is_low_on_space && replica_leads(replica) && has_majority_room(replica, 0) &&
            replica->now_ms >= replica->disk_space->hand_over_ms;
 }
 
@@ -331,6 +357,11 @@ static void maybe_hand_over(struct replica *replica)
 }
 
 /* ---- the map's file ------------------------------------------------------------------------------ */
+
+static bool gives_back(const struct replica *replica)
+{
+    return replica->is_low_on_space || replica->now_ms < replica->disk_space->gives_back_ms;
+}
 
 /* Extends the map's file before a checkpoint needs it. So a full disk is noticed while commands can still be
  * refused. */
@@ -354,6 +385,7 @@ static void maybe_reserve_for_map(struct replica *replica)
     job->map = replica->map;
     job->room = wanted;
     job->room.pages += wanted.pages / ROOM_STEP_SHARE + ROOM_STEP_PAGES;
+    job->room.gives_back = gives_back(replica);
     space->room_asked = job->room;
     replica_submit(replica, job);
 }
@@ -417,7 +449,14 @@ void disk_space_note_checkpoint(struct replica *replica, bool written)
     replica->disk_space->checkpoint_ms = replica->now_ms + CHECKPOINT_INTERVAL_MS;
     if (written) {
         replica->disk_space->room_asked = (struct map_room){0}; /* the checkpoint has used it */
+        replica->disk_space->log_may_shrink = gives_back(replica);
     }
+}
+
+bool disk_space_needs_whole_log(const struct replica *replica)
+{
+    return replica->log_is_full &&
+           replica->now_ms - replica->disk_space->log_full_ms >= replica->options.election_timeout_ms;
 }
 
 bool disk_space_waits_for_checkpoint(const struct replica *replica)
@@ -448,12 +487,13 @@ void disk_space_tick(struct replica *replica)
     maybe_hand_over(replica);
     maybe_reserve_for_map(replica);
     maybe_count(replica);
+    disk_steps_tick(replica);
 }
 
 uint64_t disk_space_log_check_ms(const struct replica *replica)
 {
     return replica->disk_space->log.low || replica->log_is_full || replica->disk_space->log_is_short ||
-                   has_log_outgrown_reserve(replica->disk_space)
+                   replica->disk_space->log_may_shrink || has_log_outgrown_reserve(replica->disk_space)
                ? replica->disk_space->log_check_ms
                : UINT64_MAX;
 }
@@ -482,6 +522,7 @@ uint64_t disk_space_checkpoint_ms(const struct replica *replica)
 uint64_t disk_space_deadline_ms(const struct replica *replica)
 {
     const uint64_t count_ms = count_due_ms(replica), hand_over_ms = replica->disk_space->hand_over_ms;
-    const bool hands_over = replica->is_low_on_space && replica_leads(replica) && has_majority_room(replica);
+    const bool hands_over =
+        replica->is_low_on_space && replica_leads(replica) && has_majority_room(replica, 0);
     return hands_over && hand_over_ms < count_ms ? hand_over_ms : count_ms;
 }

@@ -24,6 +24,9 @@ struct disk_space {
     struct map_room room_asked; /* the map's file was extended for this much */
     bool is_counting;           /* a slice of the map is being counted ... */
     uint64_t count_ms;          /* ... since then; else when the next one is due */
+    uint64_t gives_back_ms;     /* until then, what was reserved in vain goes back to the disk */
+    bool log_may_shrink;        /* a checkpoint was written meanwhile */
+    uint64_t log_full_ms;       /* since then a write of the log finds no room, if it does */
     uint64_t hand_over_ms;      /* no attempt to hand over before this */
 };
 
@@ -33,6 +36,8 @@ void disk_space_start(struct replica *replica);
 bool disk_space_may_hand_over(const struct replica *replica);
 /* The error for a command that makes the data grow, if there is no room for it; NULL: there is room. */
 const char *disk_space_refuses_growth(const struct replica *replica);
+/* The same for a value of this size, which comes in pieces. */
+const char *disk_space_refuses_upload(const struct replica *replica, uint64_t bytes);
 /* The data is larger than the setting maxmemory allows. Unlike a lack of room, some scripts may go on. */
 bool disk_space_is_over_maxmemory(const struct replica *replica);
 #define ERROR_MAXMEMORY      "OOM command not allowed when used memory > 'maxmemory'."
@@ -52,6 +57,8 @@ void disk_space_tick(struct replica *replica);
 /* When to look for room again; UINT64_MAX: there is enough. */
 uint64_t disk_space_log_check_ms(const struct replica *replica);
 uint64_t disk_space_map_check_ms(const struct replica *replica);
+/* The log has been full for a while, so it must keep nothing for members that are behind. */
+bool disk_space_needs_whole_log(const struct replica *replica);
 /* The log can hardly grow until a checkpoint was written. */
 bool disk_space_waits_for_checkpoint(const struct replica *replica);
 /* A checkpoint is due now, because it would free the room of deleted data. */

@@ -1,6 +1,7 @@
 /* page_reads.c: see page_reads.h. */
 #include "page_reads.h"
 
+#include "disk_steps.h"
 #include "replica_state.h"
 #include "statistics.h"
 
@@ -76,14 +77,19 @@ bool page_reads_hang(const struct replica *replica)
            replica->now_ms - reads->begun_ms >= replica->options.command_timeout_ms;
 }
 
+static bool is_checkpoint_awaited(const struct replica *replica)
+{
+    return replica->map_write != NULL &&
+           (replica->awaits_checkpoint || map_is_full(replica->map) || disk_steps_hold(replica, 0));
+}
+
 bool page_reads_hold_up_writes(const struct replica *replica)
 {
     const struct page_reads *reads = replica->page_reads;
     if (reads->locks_count > 0 || replica->is_within_command) {
         return !replica->is_stuck && !page_reads_hang(replica);
     }
-    return replica->map_write != NULL && replica->now_ms - reads->checkpoint_moved_ms < MOVED_LATELY_MS &&
-           (replica->awaits_checkpoint || map_is_full(replica->map));
+    return replica->now_ms - reads->checkpoint_moved_ms < MOVED_LATELY_MS && is_checkpoint_awaited(replica);
 }
 
 static uint64_t stall_ms(const struct replica *replica)
@@ -118,8 +124,7 @@ static void time_checkpoint_wait(struct replica *replica, bool is_awaited)
 void page_reads_note_progress(struct replica *replica)
 {
     struct page_reads *reads = replica->page_reads;
-    const bool is_awaited =
-        replica->map_write != NULL && (replica->awaits_checkpoint || map_is_full(replica->map));
+    const bool is_awaited = is_checkpoint_awaited(replica);
     const uint64_t progress = is_awaited ? map_checkpoint_progress(replica->map) : 0;
     if (progress != 0 && progress != reads->checkpoint_progress) {
         reads->checkpoint_progress = progress;

@@ -12,6 +12,7 @@
 #include "channels.h"
 #include "checkpoint.h"
 #include "disk_space.h"
+#include "disk_steps.h"
 #include "feeding.h"
 #include "forwarding.h"
 #include "gateway_table.h"
@@ -371,7 +372,7 @@ static bool is_ahead_of_short_log(const struct replica *replica)
 
 bool apply_waits(struct replica *replica)
 {
-    return map_is_full(replica->map) || is_ahead_of_short_log(replica);
+    return map_is_full(replica->map) || is_ahead_of_short_log(replica) || disk_steps_hold(replica, 0);
 }
 
 bool apply_is_due(const struct replica *replica)

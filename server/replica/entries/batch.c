@@ -24,6 +24,7 @@
 #include "batch.h"
 
 #include "allocate.h"
+#include "disk_steps.h"
 #include "entry_codec.h"
 #include "link_time.h"
 #include "minimum.h"
@@ -104,7 +105,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->payload = NULL;
     batch->waiters_count = 0;
     batch->commands_count = batch->clients_writes = 0;
-    batch->copied = batch->largest = batch->clients_bytes = 0;
+    batch->copied = batch->largest = batch->disk_bytes = batch->clients_bytes = 0;
     batch->evicts.keys = batch->evicts.bytes = batch->evicts.encoded_bytes = 0;
     batch->rules = (struct entry_rules){0};
     batch->script_clock_ms = batch->number = 0;
@@ -153,13 +154,28 @@ static struct write_cost guess_cost(const struct replica *replica, const struct 
     return cost;
 }
 
+/* Scripts are measured instead: script_calls_check_disk(). */
+static struct write_cost guess_with_disk(const struct replica *replica, const struct command_call *call)
+{
+    struct write_cost cost = guess_cost(replica, call);
+    cost.disk = disk_steps_guess(replica, call);
+    return cost;
+}
+
+static bool is_too_costly(const struct replica *replica, const struct batch *batch,
+                          const struct write_cost *cost)
+{
+    return batch->copied + cost->copied > ENTRY_COPIED_BYTES_MAX ||
+           (cost->disk > 0 && batch->disk_bytes + cost->disk > disk_steps_limits(replica)->entry);
+}
+
 /* The batch for the next command, which has `bytes` bytes. */
-static struct batch *open_batch(struct replica *replica, size_t bytes, uint64_t copied)
+static struct batch *open_batch(struct replica *replica, size_t bytes, const struct write_cost *cost)
 {
     struct batch *batch = replica->batches->unsealed.last;
     if (batch == NULL || batch->script_clock_ms != 0 ||
         (batch->waiters_count > 0 && (batch->payload->size + bytes > replica->options.entry_bytes_max ||
-                                      batch->copied + copied > ENTRY_COPIED_BYTES_MAX))) {
+                                      is_too_costly(replica, batch, cost)))) {
         batch = batch_create(replica);
         batch->number = ++replica->batches->last_number;
         list_append(&replica->batches->unsealed, batch);
@@ -206,6 +222,7 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     batch->payload->size = (uint32_t)needed;
     batch->commands_count++;
     batch->copied += cost->copied;
+    batch->disk_bytes += cost->disk;
     batch->largest =
         max_u64(batch->largest, min_u64(max_u64(cost->largest, needed - offset), ENTRY_COPIED_BYTES_MAX));
     batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0 ||
@@ -219,33 +236,11 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     add_waiter(replica, batch, (struct waiter){.requester = requester, .offset = offset});
 }
 
-static uint64_t list_bytes(const struct batch_list *list, bool of_clients)
-{
-    uint64_t bytes = 0;
-    for (const struct batch *batch = list->first; batch != NULL; batch = batch->next) {
-        bytes += of_clients ? batch->clients_bytes : batch_commands_bytes(batch);
-    }
-    return bytes;
-}
-
-bool batch_is_crowded(const struct replica *replica)
-{
-    return list_bytes(&replica->batches->unsealed, true) / ENTRIES_AHEAD >= replica->options.entry_bytes_max;
-}
-
-/* Followers may forward many entries' worth. This node's clients get a third of such a queue, or they would
- * starve. */
-bool batch_has_room(const struct replica *replica)
-{
-    const struct batch_list *unsealed = &replica->batches->unsealed;
-    return !batch_is_crowded(replica) || 3 * list_bytes(unsealed, true) < list_bytes(unsealed, false);
-}
-
 void batch_add_write(struct replica *replica, struct requester requester, const struct command_call *call)
 {
     const size_t bytes = command_call_size(call);
-    const struct write_cost cost = guess_cost(replica, call);
-    struct batch *batch = open_batch(replica, bytes, cost.copied);
+    const struct write_cost cost = guess_with_disk(replica, call);
+    struct batch *batch = open_batch(replica, bytes, &cost);
     const struct lane_mark mark = replica->requesters->mark(requester);
     add_command(replica, batch, requester, call, &mark, &cost);
     batch->clients_bytes += bytes;
@@ -253,13 +248,13 @@ void batch_add_write(struct replica *replica, struct requester requester, const 
 
 struct batch *batch_add_eviction(struct replica *replica, const struct command_call *call)
 {
-    const struct write_cost cost = guess_cost(replica, call);
+    const struct write_cost cost = guess_with_disk(replica, call);
     struct batch *batch = replica->batches->unsealed.first;
-    while (batch != NULL && (batch->script_clock_ms != 0 || batch->evicts.keys > 0 ||
-                             batch->copied + cost.copied > ENTRY_COPIED_BYTES_MAX)) {
+    while (batch != NULL &&
+           (batch->script_clock_ms != 0 || batch->evicts.keys > 0 || is_too_costly(replica, batch, &cost))) {
         batch = batch->next;
     }
-    batch = batch != NULL ? batch : open_batch(replica, command_call_size(call), cost.copied);
+    batch = batch != NULL ? batch : open_batch(replica, command_call_size(call), &cost);
     add_command(replica, batch, (struct requester){0}, call, NULL, &cost);
     return batch;
 }
@@ -344,8 +339,8 @@ void batch_add_forwarded(struct replica *replica, struct script_origin origin,
                          const struct command_call *call)
 {
     const size_t bytes = command_call_size(call);
-    const struct write_cost cost = guess_cost(replica, call);
-    struct batch *batch = open_batch(replica, bytes, cost.copied);
+    const struct write_cost cost = guess_with_disk(replica, call);
+    struct batch *batch = open_batch(replica, bytes, &cost);
     if (batch->origin.end == 0 || batch->origin.end != batch->payload->size ||
         batch->origin.process_id != origin.process_id || batch->origin.next != origin.number) {
         begin_origin(replica, batch, origin.process_id, origin.number);
@@ -356,7 +351,7 @@ void batch_add_forwarded(struct replica *replica, struct script_origin origin,
 
 void batch_add_read(struct replica *replica, struct requester requester, const struct command_call *call)
 {
-    struct batch *batch = open_batch(replica, 0, 0);
+    struct batch *batch = open_batch(replica, 0, &(struct write_cost){0});
     size_t offset = byte_buffer_size(&batch->reads);
     assert(offset <= UINT32_MAX);
     command_call_append(&batch->reads, call);
@@ -369,11 +364,6 @@ void batch_add_read(struct replica *replica, struct requester requester, const s
 uint32_t batch_commands_bytes(const struct batch *batch)
 {
     return batch->payload->size - ENTRY_HEADER_BYTES;
-}
-
-uint64_t batch_bytes_on_way(const struct replica *replica)
-{
-    return list_bytes(&replica->batches->unsealed, false) + list_bytes(&replica->batches->in_flight, false);
 }
 
 bool batch_has_forwarded(const struct batch_list *list)

@@ -30,6 +30,7 @@ struct batch {
     uint32_t waiters_count, waiters_capacity;
     uint32_t commands_count;
     uint64_t copied, largest; /* of its commands: see write_cost.h */
+    uint64_t disk_bytes;      /* that they may take of a checkpoint: see disk_steps.h */
     uint64_t clients_bytes;   /* of those of this node's clients */
     /* The last kvd.origin in it: where its count stands, and what would continue it. */
     struct {
@@ -83,6 +84,8 @@ struct batches {
 bool batch_has_room(const struct replica *replica);
 /* This node's clients have filled the queue so far that some of them may be waiting for room. */
 bool batch_is_crowded(const struct replica *replica);
+
+uint64_t batch_disk_bytes(const struct batch_list *list);
 
 /* Nobody requests kvd's own commands. */
 void batch_add_write(struct replica *replica, struct requester requester, const struct command_call *call);

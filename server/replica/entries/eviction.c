@@ -16,6 +16,7 @@
 #include "application.h"
 #include "batch.h"
 #include "caches.h"
+#include "disk_steps.h"
 #include "evict.h"
 #include "feeds.h"
 #include "key_access.h"
@@ -270,7 +271,8 @@ static uint32_t find_count_max(const struct sample *sample)
 static void choose(struct sample *sample, uint64_t wanted)
 {
     struct caches *caches = sample->replica->caches;
-    const uint32_t count_max = find_count_max(sample);
+    const uint32_t count_max =
+        (uint32_t)min_u64(find_count_max(sample), disk_steps_keys_max(sample->replica));
     uint64_t bytes = 0, databases = 0;
     uint32_t count = 0;
     for (struct candidate *one = sample->list; one < sample->list + sample->count; one++) {

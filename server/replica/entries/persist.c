@@ -30,6 +30,7 @@ enum {
     TAILS_WITH_SNAPSHOTS = 4,
     AUTO_TAIL_BYTES_MIN = 16 << 20,
     AUTO_TAIL_BYTES_MAX = 1 << 30,
+    TAIL_DISK_PART = 8, /* the rest of what a disk has left belongs to the data */
     ARCHIVE_RETURN_MS = 3600 * 1000,
 };
 
@@ -213,7 +214,11 @@ static uint64_t usual_tail_bytes(struct replica *replica, const struct log_store
     persist->start_bytes = persist->start_bytes != 0 ? persist->start_bytes : 1 + usage->entries_bytes;
     const uint64_t kept =
         replica->now_ms - replica->started_ms < ARCHIVE_RETURN_MS ? persist->start_bytes : 0;
-    return min_u64(whole, max_u64(max_u64(AUTO_TAIL_BYTES_MIN, kept), map_used_bytes(replica->map)));
+    const struct storage_space *space = &replica->disk_space->log;
+    const uint64_t spare =
+        usage->file_bytes / 2 + (space->reserve_bytes + space->disk_free_bytes) / TAIL_DISK_PART;
+    return min_u64(whole,
+                   max_u64(kept, min_u64(max_u64(AUTO_TAIL_BYTES_MIN, map_used_bytes(replica->map)), spare)));
 }
 
 /* How much log may be kept for members that are behind. So members that are a little behind are never cut
@@ -257,7 +262,7 @@ static void add_compaction(struct replica *replica, struct disk_job *job, uint32
     uint64_t keep_from = map_durable_index(replica->map);
     struct raft_status status;
     raft_get_status(replica->raft, &status);
-    if (status.held_by_all < keep_from) {
+    if (status.held_by_all < keep_from && !disk_space_needs_whole_log(replica)) {
         uint64_t bytes = bytes_for_followers(replica, &usage);
         if (usage.entries_bytes <= bytes) {
             keep_from = status.held_by_all;

@@ -7,6 +7,7 @@
 #include "clocks.h"
 #include "commit_times.h"
 #include "deferred_polls.h"
+#include "disk_steps.h"
 #include "entry_codec.h"
 #include "first_values.h"
 #include "link_time.h"
@@ -108,6 +109,13 @@ static void drop_spare_room(struct batch *batch)
     }
 }
 
+static bool can_be_applied(const struct replica *replica)
+{
+    return replica->map == NULL ||
+           (!map_is_full(replica->map) &&
+            !disk_steps_hold(replica, batch_disk_bytes(&replica->batches->in_flight)));
+}
+
 void sealing_propose(struct replica *replica)
 {
     /* What does not leave with these scripts may have to wait for the next ones, again and again. */
@@ -120,8 +128,7 @@ void sealing_propose(struct replica *replica)
     }
     while (replica->batches->unsealed.first != NULL && replica_can_propose(replica) &&
            may_seal(replica, replica->batches->unsealed.first, is_last_chance) &&
-           !awaits_announcements(replica) && proposal_pace_allows(replica) &&
-           (replica->map == NULL || !map_is_full(replica->map))) {
+           !awaits_announcements(replica) && proposal_pace_allows(replica) && can_be_applied(replica)) {
         struct batch *batch = replica->batches->unsealed.first;
         const bool was_crowded = batch_is_crowded(replica);
         const uint32_t rules = versions_of_entry(replica, &batch->rules);

@@ -31,6 +31,7 @@ enum peer_standing {
 struct peer_vitals {
     struct node_view_vitals said; /* all zero: nothing yet */
     struct bus_maxmemory maxmemory;
+    uint64_t room_bytes; /* see disk_steps.h; 0: not known */
     uint64_t standby_lag_ms;
     bool has_stale_reads;
     uint64_t heard_ms;

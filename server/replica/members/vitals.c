@@ -1,7 +1,7 @@
 /* vitals.c: how each member is: its version, its room on disk, its clients, and what it answered.
  *
  * At the end of each second, each member tells all others. All this is for people, except for request-memory
- * and what priorities.c adds.
+ * and what priorities.c and disk_steps.c add.
  *
  * All remember when the last backup of any of them was begun, and what an archive has said last. So a node
  * that was restarted hears of these again.
@@ -197,6 +197,7 @@ static void show(const struct bus_vitals *vitals, struct node_view_vitals *shown
         .is_loading = vitals->is_loading,
         .stalled_ms = vitals->stalled_ms,
         .disk_free_bytes = vitals->disk_free_bytes,
+        .lacking_bytes = vitals->lacking_bytes,
         .data_bytes = vitals->data_bytes,
         .clients = vitals->clients,
         .applied_index = vitals->applied_index,
@@ -264,6 +265,7 @@ void vitals_on_message(struct replica *replica, uint64_t node_id, const struct b
     peer->vitals.said.lag_entries = commit > vitals->applied_index ? commit - vitals->applied_index : 0;
     peer->hello.request_bytes_max = vitals->request_bytes_max; /* it may be set at run time */
     peer->vitals.maxmemory = vitals->maxmemory;
+    peer->vitals.room_bytes = vitals->room_bytes;
     peer->vitals.standby_lag_ms = vitals->standby_lag_ms;
     peer->vitals.has_stale_reads = vitals->has_stale_reads;
     peer->vitals.heard_ms = replica->now_ms;

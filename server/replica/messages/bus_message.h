@@ -275,7 +275,8 @@ struct bus_vitals {
     bool is_loading;                                /* it does not have the data yet */
     uint64_t sent_us;                               /* by the sender's monotonic clock */
     uint64_t echo_us; /* the receiver's last sent_us, plus the time since that arrived; 0: none has */
-    struct raft_payload *load; /* see load_report.h; NULL: none */
+    struct raft_payload *load;          /* see load_report.h; NULL: none */
+    uint64_t room_bytes, lacking_bytes; /* see disk_steps.h; 0: it does not say */
 };
 
 /* Tells one state of the users from any other: server/replica/entries/users_mark.h. 0, 0: nobody has changed

@@ -8,12 +8,13 @@
  *   | u64 request-memory | u64 maxmemory | u64 changes of shared settings
  *   | u64 when an archive was heard | u64 until when it is complete
  *   | u64 lag of a standby | u8 stale reads (0, 1) | u8 loading (0, 1) | u64 stalled
- *   | u64 offsite | u64 sent | u64 echo | u32 size | report of the load | what later versions add
+ *   | u64 offsite | u64 sent | u64 echo | u32 size | report of the load
+ *   | u64 room for a checkpoint | u64 lacking room | what later versions add
  *
  * Answers are: u64 a second | u8 classes | { u8 class | u32 count }*, by class, without those that are 0.
  *
  * The body ends before request-memory if that is 0, or after the warnings if priority and chosen term
- * are 0, too.
+ * are 0, too. It ends after the load if both rooms are 0.
  *
  * What follows is skipped. So a field that is added at the end needs no other message.
  */
@@ -82,6 +83,10 @@ void vitals_codec_encode(struct byte_buffer *out, const struct bus_vitals *vital
         if (vitals->load != NULL) {
             byte_buffer_append(out, vitals->load->bytes, vitals->load->size);
         }
+        if (vitals->room_bytes != 0 || vitals->lacking_bytes != 0) {
+            put_number(out, vitals->room_bytes, 8);
+            put_number(out, vitals->lacking_bytes, 8);
+        }
     }
 }
 
@@ -114,6 +119,10 @@ static bool take_state_of_node(struct cursor *cursor, struct bus_vitals *vitals)
     vitals->echo_us = take_number(cursor, 8);
     const uint32_t size = (uint32_t)take_number(cursor, 4);
     const uint8_t *load = take_bytes(cursor, size);
+    if (cursor->left >= 2 * sizeof(uint64_t)) {
+        vitals->room_bytes = take_number(cursor, 8);
+        vitals->lacking_bytes = take_number(cursor, 8);
+    }
     vitals->load = cursor->failed || size == 0 ? NULL : raft_payload_copy(load, size);
     return has_stale_reads <= 1 && is_loading <= 1;
 }

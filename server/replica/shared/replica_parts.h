@@ -32,6 +32,7 @@
     ROW(checkpointing, checkpointing, NO_STEP, checkpoint_deadline_ms, NO_STEP)                              \
     ROW(clocks, clocks, NO_STEP, NEVER, NO_STEP)                                                             \
     ROW(disk_space, disk_space, NO_STEP, disk_space_deadline_ms, NO_STEP)                                    \
+    ROW(disk_steps, disk_steps, NO_STEP, NEVER, NO_STEP)                                                     \
     ROW(formation, formation, NO_STEP, NEVER, NO_STEP)                                                       \
     ROW(history, history, NO_STEP, NEVER, NO_STEP)                                                           \
     ROW(join, join, NO_STEP, join_deadline_ms, NO_STEP)                                                      \

@@ -14,6 +14,7 @@
 #include "compaction.h"
 #include "deferred_polls.h"
 #include "disk_space.h"
+#include "disk_steps.h"
 #include "formation.h"
 #include "forwarding.h"
 #include "handshake.h"

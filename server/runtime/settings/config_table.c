@@ -350,7 +350,7 @@ const struct setting config_settings[] = {
      "How much log is kept, so that members and archives can catch up after they were down. While a member "
      "lags, up to four times as much is kept. A member that is further behind gets a snapshot. On disk, the "
      "log may take twice its size. auto: 1GiB. But without an archive or a lagging member, auto keeps only "
-     "as much log as there is data, and at least 16MiB."},
+     "as much log as there is data, and at least 16MiB unless the disk is nearly full."},
     {GROUP_STORAGE, "snapshot-rate", LIVE, SETTING_SIZE, AT(snapshot_rate_bytes), "100MiB",
      STREAM_RATE_BYTES_MIN, 64 * GIB, NULL, "SIZE",
      "How many bytes a snapshot or a backup may send in a second. The setting of the sending node applies, "

@@ -99,6 +99,9 @@ static enum wait_reason begin_upload(struct replica *replica, const struct reque
         return WAIT_LEADER;
     }
     const char *refusal = admission_refuses(replica, &request->call, buffer);
+    if (refusal == NULL && slot->detour != DETOUR_UPLOAD && admission_grows(&request->call)) {
+        refusal = disk_space_refuses_upload(replica, command_call_size(&request->call));
+    }
     if (refusal != NULL) {
         return dispatch_refuse(replica, request, refusal);
     }

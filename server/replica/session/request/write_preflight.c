@@ -4,6 +4,8 @@
  * request-memory goes the way of scripts: the leader runs it on a draft, as an EXEC. There its memory is
  * measured, and it is refused as a whole if that is too much.
  *
+ * Disk. The same holds for a write whose checkpoint may not fit on the disks (disk_steps.c).
+ *
  * Work. A write waits for all that is before it in the log. Fifty SUNIONSTOREs are a short entry, and would
  * hold everybody for seconds. So each node lets only so much of such work be in flight. The other long writes
  * wait with their clients, and short ones pass them.
@@ -15,6 +17,7 @@
 
 #include "admission.h"
 #include "client.h"
+#include "disk_steps.h"
 #include "feeds.h"
 #include "led_requests.h"
 #include "long_reads.h"
@@ -39,16 +42,19 @@ static bool can_be_led(const struct replica *replica, const struct command_call 
            command_call_size(call) <= bytes_max + COMMAND_CODEC_HEADER_BYTES + call->count * sizeof(uint32_t);
 }
 
-static enum wait_reason begin_on_draft(struct replica *replica, const struct request *request)
+/* `excess`: the error if it cannot be tried there; NULL: that of the memory. */
+static enum wait_reason begin_on_draft(struct replica *replica, const struct request *request,
+                                       const char *excess)
 {
     if (map_frozen_is_oversized(replica->map) && replica->map_write != NULL) {
         return WAIT_DISKS; /* its draft needs the memory that the checkpoint frees */
     }
     struct request_memory memory = {.bytes_max = replica_write_bytes_max(replica)};
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *refusal = !can_be_led(replica, &request->call)
-                              ? request_memory_exceed(&memory)
-                              : admission_refuses(replica, &request->call, buffer);
+    const char *refusal = can_be_led(replica, &request->call)
+                              ? admission_refuses(replica, &request->call, buffer)
+                          : excess != NULL ? excess
+                                           : request_memory_exceed(&memory);
     if (refusal != NULL) {
         return dispatch_refuse(replica, request, refusal);
     }
@@ -64,12 +70,21 @@ static bool is_exempt(const struct replica *replica, const struct request *reque
            (request->call.command->cost == COST_PAYLOAD && !can_be_led(replica, &request->call));
 }
 
+static bool may_exceed_disks(const struct replica *replica, const struct request *request)
+{
+    const uint64_t bytes = disk_steps_guess(replica, &request->call);
+    return bytes > 0 && bytes > disk_steps_limits(replica)->command &&
+           request->client->kind != CLIENT_INTERNAL && !is_exempt(replica, request);
+}
+
 bool write_preflight_holds(struct replica *replica, const struct request *request, enum wait_reason *result)
 {
     struct replica_client *client = request->client;
     const uint64_t number = request->number;
-    const bool needs_budget = (write_cost_needs_budget(&request->call) || feeds_exist(replica->map)) &&
-                              client->kind != CLIENT_INTERNAL;
+    const bool may_not_fit = may_exceed_disks(replica, request);
+    const bool needs_budget =
+        (write_cost_needs_budget(&request->call) || feeds_exist(replica->map) || may_not_fit) &&
+        client->kind != CLIENT_INTERNAL;
     *result = WAIT_ORDER;
     if (!needs_budget && !write_cost_may_be_long(&request->call)) {
         return false;
@@ -86,8 +101,9 @@ bool write_preflight_holds(struct replica *replica, const struct request *reques
     if (cost.moves_much) {
         pipeline_order_note(client, number, MARK_LARGE_MOVE);
     }
-    if (cost.memory > budget.bytes_max || (cost.may_fail_late && can_be_led(replica, &request->call))) {
-        *result = begin_on_draft(replica, request);
+    if (cost.memory > budget.bytes_max || may_not_fit ||
+        (cost.may_fail_late && can_be_led(replica, &request->call))) {
+        *result = begin_on_draft(replica, request, may_not_fit ? ERROR_STEP_TOO_LARGE : NULL);
         return true;
     }
     struct slot *slot = client_slot(client, number);

@@ -7,6 +7,7 @@
 #include "client.h"
 #include "counted_calls.h"
 #include "disk_space.h"
+#include "disk_steps.h"
 #include "minimum.h"
 #include "monitors.h"
 #include "replica_state.h"
@@ -173,6 +174,19 @@ void script_calls_check_limits(struct scripting *scripting, struct command_conte
     context->refusal = NULL;
     if (!request_memory_take(context, 0) || scripting->memory.is_exceeded) {
         scripting->excess = scripting->memory.error;
+    }
+}
+
+/* The draft may hold earlier jobs of the round, but only small ones (script_rounds.c). */
+void script_calls_check_disk(struct scripting *scripting)
+{
+    const struct replica *replica = scripting->replica;
+    if (!scripting->has_written || scripting->job.is_lost) {
+        return;
+    }
+    scripting->round.disk_bytes = map_draft_disk_bytes(replica->map);
+    if (scripting->round.disk_bytes > disk_steps_limits(replica)->command && scripting->excess == NULL) {
+        scripting->excess = ERROR_STEP_TOO_LARGE;
     }
 }
 

@@ -91,6 +91,7 @@ static void limit_script(struct scripting *scripting, struct byte_buffer *answer
 {
     const size_t bytes = script_output_size(&scripting->writes) + byte_buffer_size(answer);
     const char *error = NULL;
+    script_calls_check_disk(scripting);
     if (task_is_stopped(&scripting->task) && !scripting->was_stopped) { /* it has ended by itself since */
         scripting->excess = scripting->job.is_killed ? "ERR Script killed by user with SCRIPT KILL..."
                                                      : "ERR " SCRIPT_TIME_OVER;

@@ -14,6 +14,7 @@
 
 #include "batch.h"
 #include "clocks.h"
+#include "disk_steps.h"
 #include "feeding.h"
 #include "minimum.h"
 #include "remote_scripts.h"
@@ -33,10 +34,18 @@ enum {
     FAR_US = 2000,        /* a round trip beside which it does not count how long scripts run */
     IN_FLIGHT_MAX = 3,    /* entries of one round */
     SMALL_ENTRY_PART = 4, /* behind a smaller part of a full entry, scripts wait to share a commit */
+    DRAFT_PART = 8,       /* of what a command may take on the disk: the next script needs the rest */
 };
 
 _Static_assert((int)IN_FLIGHT_MAX <= (int)SKIP_RULE_ROUND_ENTRIES,
                "a skipped script takes all later ones of its round along");
+
+static bool is_draft_full(const struct replica *replica)
+{
+    const struct step_limits *limits = disk_steps_limits(replica);
+    return map_draft_bytes(replica->map) >= ENTRY_COPIED_BYTES_MAX ||
+           replica->sessions->scripting->round.disk_bytes > limits->command / DRAFT_PART;
+}
 
 /* The draft is what the log will make of the map, however much of it is applied. Waiters are left out:
  * applying may change who is next among them. */
@@ -44,18 +53,17 @@ static bool may_have_more_entries(const struct replica *replica)
 {
     const struct scripting *scripting = replica->sessions->scripting;
     return replica->batches->has_only_scripts && !scripting->round.is_over && replica_leads(replica) &&
-           !waiters_are_in_line(replica->waiters) && map_draft_bytes(replica->map) < ENTRY_COPIED_BYTES_MAX;
+           !waiters_are_in_line(replica->waiters) && !is_draft_full(replica);
 }
 
 static bool is_entry_full(const struct replica *replica)
 {
     const struct batch *batch = replica->batches->unsealed.first;
     const uint64_t bytes_max = replica->options.entry_bytes_max;
-    return batch_has_scripts(replica) &&
-           (batch->payload->size >= bytes_max || batch->copied >= ENTRY_COPIED_BYTES_MAX ||
-            map_draft_bytes(replica->map) >= ENTRY_COPIED_BYTES_MAX ||
-            (batch->commands_count >= bytes_max / SCRIPT_BYTES && batch->next == NULL &&
-             may_have_more_entries(replica)));
+    return batch_has_scripts(replica) && (batch->payload->size >= bytes_max ||
+                                          batch->copied >= ENTRY_COPIED_BYTES_MAX || is_draft_full(replica) ||
+                                          (batch->commands_count >= bytes_max / SCRIPT_BYTES &&
+                                           batch->next == NULL && may_have_more_entries(replica)));
 }
 
 static bool is_next_entry_worth_it(const struct replica *replica)
@@ -194,6 +202,7 @@ bool script_rounds_enter(struct replica *replica)
         const struct map_row row = map_get_row(replica->map, MAP_ROW_SCRIPTS);
         assert(map_get_meta(replica->map)->applied_index == raft_last_index(replica->raft));
         scripting->round.number++;
+        scripting->round.disk_bytes = 0;
         scripting->round.index_before = raft_last_index(replica->raft);
         replica->batches->has_only_scripts = true;
         scripting->round.draws = versions_begin_draws(replica, versions_agreed(replica));

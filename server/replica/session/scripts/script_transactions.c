@@ -165,6 +165,8 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
     while (error == NULL && transaction_walk_next(&walk)) {
         error = run_next(scripting, &walk, &replies);
     }
+    script_calls_check_disk(scripting);
+    error = error != NULL ? error : scripting->excess;
     transaction_end_walk(&walk);
     byte_buffer_deinit(&replies);
     if (!is_alone) {

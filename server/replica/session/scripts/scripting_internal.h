@@ -95,6 +95,7 @@ struct scripting {
     struct {
         uint64_t number;                /* 1, 2, 3, ... */
         uint64_t index_before;          /* the end of the log when it began */
+        uint64_t disk_bytes;            /* that its draft may take of a checkpoint */
         uint64_t clock_ms;              /* log time for the scripts of its next entry */
         uint64_t begun_ms;              /* when the first of them ran */
         struct command_draws draws;     /* of the job that runs */
@@ -231,6 +232,8 @@ struct script_host script_calls_host(struct scripting *scripting);
 /* After a command on the draft: sets `excess` if the job has taken more than request-memory, or its writes
  * have scanned too much JSON. */
 void script_calls_check_limits(struct scripting *scripting, struct command_context *context);
+/* At the end of a job: sets `excess` if its checkpoint may not fit on the disks (disk_steps.c). */
+void script_calls_check_disk(struct scripting *scripting);
 /* To run a command on the draft. */
 struct command_context script_calls_context(struct scripting *scripting, const struct command_call *call,
                                             struct reply *reply);

@@ -52,6 +52,9 @@ enum {
     COPIES_OF_LARGE_ITEM = 2, /* in the reply, whose buffer grows by doubling */
     COPIES_IN_FEED = 2,       /* its leaves may be half empty */
     MOVED_PARTS = 16,         /* of the limit: less than that may move without notice */
+
+    ITEM_PAGES_BYTES = 4 * 4096, /* two leaves, and their neighbours */
+    PAGES_PER_MEMORY = ITEM_PAGES_BYTES / CHANGED_ITEM_BYTES,
 };
 
 #define ANY_COST (UINT64_C(1) << 40) /* beyond every limit; sums of it do not overflow */
@@ -498,6 +501,50 @@ struct write_cost write_cost_guess(struct map *map, const struct command_call *c
     guess.cost.moves_much = budget != NULL && guess.moved > budget->bytes_max / MOVED_PARTS;
     guess.cost.may_fail_late = budget != NULL && guess.worst_work > UNTRIED_WORK_MAX;
     return guess.cost;
+}
+
+/* ---- pages ---- */
+
+static uint64_t pages_of_named(const struct command_call *call)
+{
+    const struct command *command = call->command;
+    if ((command->flags & COMMAND_BLOCKS) != 0) { /* it takes from one of its keys */
+        return KEY_PAGES_BYTES;
+    }
+    uint64_t keys = command->opcode == COMMAND_OPCODE_PURGE   ? COMMAND_PURGE_KEYS_MAX
+                    : command->opcode == COMMAND_OPCODE_EVICT ? call->count
+                                                              : 0;
+    for (uint32_t i = 0; (i = command_next_key(command, call->arguments, call->count, i)) != 0;) {
+        keys++;
+    }
+    const uint64_t items = (command->flags & COMMAND_COLLECTION) != 0 ? call->count - 1 : 0;
+    return command->cost == COST_UPLOAD ? ANY_COST : keys * KEY_PAGES_BYTES + items * ITEM_PAGES_BYTES;
+}
+
+static uint64_t pages_of_range(struct map *map, const struct command_call *call, enum range_guess ranges)
+{
+    const struct command *command = call->command;
+    const struct keys keys = look_up_keys(map, call);
+    if ((command->flags & COMMAND_BLOCKS) != 0) { /* only the members of a sorted set are scattered */
+        return command->group == GROUP_SORTED_SET ? keys.popped * PAGES_PER_MEMORY : 0;
+    }
+    const bool is_tried = ranges == RANGES_TRIED && keys.memory > ITEM_PAGES_BYTES && has_any_items(call) &&
+                          (command->flags & COMMAND_COLLECTION) != 0;
+    return is_tried ? min_u64(keys.memory, memory_by_dry_run(map, call) * PAGES_PER_MEMORY) : keys.memory;
+}
+
+uint64_t write_cost_guess_pages(struct map *map, const struct command_call *call, enum range_guess ranges)
+{
+    uint64_t bytes = 0;
+    FOR_EACH_COMMAND (walk, call) {
+        const struct command_call *one = &walk.call;
+        if ((one->command->flags & COMMAND_WRITE) != 0) {
+            const bool has_range = has_any_items(one) || one->command->cost == COST_DOCUMENT;
+            bytes += pages_of_named(one) +
+                     (has_range && ranges != RANGES_IGNORED ? pages_of_range(map, one, ranges) : 0);
+        }
+    }
+    return bytes;
 }
 
 /* ---- replies ---- */

@@ -22,6 +22,7 @@ struct write_cost {
     uint64_t copied;       /* into the write buffer, beside its own bytes */
     uint64_t largest;      /* value that it may give to a key */
     uint32_t copies_count; /* of its commands that copy whole keys, which earlier writes may yet fill */
+    uint64_t disk;         /* of a checkpoint; left to the caller: write_cost_guess_pages() */
     /* Only with a budget: */
     uint64_t memory;    /* the most that it may take while it is applied. It errs on the high side */
     bool moves_much;    /* to other keys. Until it is applied, later guesses of memory would be too low */
@@ -59,6 +60,14 @@ static inline bool write_cost_may_be_long(const struct command_call *call)
 /* `budget` may be NULL. With one, the guess ends when it is exceeded. */
 struct write_cost write_cost_guess(struct map *map, const struct command_call *call,
                                    const struct write_budget *budget);
+
+/* What a command counts for that may come to any number of elements: those that it names, all of its keys,
+ * or what a dry run finds. */
+enum range_guess { RANGES_IGNORED, RANGES_WHOLE, RANGES_TRIED };
+enum { KEY_PAGES_BYTES = 8 * 4096 }; /* leaves of the keys and of both indexes, neighbours and branches */
+
+/* Bytes of the pages that a checkpoint copies for it, if all its changes are scattered. */
+uint64_t write_cost_guess_pages(struct map *map, const struct command_call *call, enum range_guess ranges);
 
 /* How large the values in a reply will be, by what its keys hold now. */
 struct reply_cost {

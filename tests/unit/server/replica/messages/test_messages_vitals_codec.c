@@ -71,6 +71,19 @@ TEST(vitals_come_back_whole)
     byte_buffer_deinit(&frame);
 }
 
+TEST(the_room_for_a_checkpoint_comes_back)
+{
+    struct bus_message sent = vitals_message(), got;
+    sent.vitals.room_bytes = 11;
+    sent.vitals.lacking_bytes = 12;
+    struct byte_buffer frame = bus_frame_encode(sent);
+
+    assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
+    assert_int_equal(got.vitals.room_bytes, 11);
+    assert_int_equal(got.vitals.lacking_bytes, 12);
+    byte_buffer_deinit(&frame);
+}
+
 TEST(a_node_without_http_and_without_clients_can_say_so)
 {
     struct byte_buffer frame = bus_frame_encode((struct bus_message){.type = BUS_MESSAGE_VITALS});
