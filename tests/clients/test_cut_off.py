@@ -22,18 +22,20 @@ pytestmark = [pytest.mark.skipif(REASON is not None, reason="network namespaces:
 @pytest.fixture
 def networked():
     """A cluster with plain listeners whose nodes can be cut off, and the network."""
-    port, = free_ports(1)
+    ports = port, role_port, sentinel_port = free_ports(3)
 
     def configure(cluster):
         configure_cluster(network)(cluster)
         for node in cluster.nodes:
-            node.plain_port = port
+            node.plain_port, node.sentinel_port = port, sentinel_port
+            node.settings["role-listen"] = "%s:%d" % (node.host, role_port)
+            node.settings["sentinel-listen"] = "%s:%d" % (node.host, sentinel_port)
             node.settings["plain-listen"] = "%s:%d" % (node.host, port)
 
     with Network() as network, Cluster(configure=configure) as cluster:
         cluster.wait_for_leader()
         yield cluster, network
-    release_ports([port])
+    release_ports(ports)
 
 
 def is_refused(node):
@@ -77,3 +79,22 @@ def test_clients_go_on_at_another_node(networked, which):
         wait_until(lambda: not is_refused(node), 60, "the plain listener to take clients")
         with redis.Redis(host=node.host, port=node.plain_port, socket_timeout=10) as client:
             assert client.get("key") == b"again"
+
+
+def test_a_sentinel_that_is_cut_off_sends_nobody_to_the_role_port_of_a_follower(networked):
+    cluster, network = networked
+    cut_off, _, leader = cluster.nodes
+    cluster.wait_for_leader().command("RAFT", "TRANSFER", leader.id)
+    wait_until(lambda: cluster.find_leader() is leader, 30, "the handover")
+    cluster.wait_until_all_follow()
+    with Connection("%s:%d" % (cut_off.host, cut_off.sentinel_port)) as events:
+        events.command("SUBSCRIBE", "+switch-master")
+        network.isolate(cut_off.id)
+        heard = events.read_until_closed()
+    wait_until(lambda: is_refused(cut_off), 30, "the plain listener to refuse clients")
+    sentinel = redis.Sentinel([(node.host, node.sentinel_port) for node in cluster.nodes], socket_timeout=10)
+    assert sentinel.master_for("mymaster").incr("visits") == 1 and heard == b""
+    network.heal()
+    cluster.wait_until_all_follow()
+    wait_until(lambda: not is_refused(cut_off), 60, "the plain listener to take clients")
+    assert redis.Sentinel([(cut_off.host, cut_off.sentinel_port)]).master_for("mymaster").incr("visits") == 2

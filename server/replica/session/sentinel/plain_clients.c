@@ -8,7 +8,7 @@
  * The same holds for a node that has been repairing itself for so long (repair.h).
  *
  * Subscribers go too, at every listener: they would hear nothing here. Who only asks this node as a Sentinel
- * stays, and is told another member (sentinel.c).
+ * stays, if it can be told another member (sentinel.c).
  *
  * The node cannot know whether it is cut off or the others are gone. Who has to find out comes by the
  * administrator's socket or a listener for clients that know the cluster: those stay.

@@ -6,7 +6,9 @@
  * - the leader, while it hears of it;
  * - else itself: commands wait here for the next leader, and a dead one would cost the client errors;
  * - another member, once it sends its plain clients away (plain_clients.c). Clients take the first answer
- *   that they get, and several give up after a nil or an error.
+ *   that they get, and several give up after a nil or an error;
+ * - nobody, if that guess would be a role port: a follower's takes no writes. The node then closes its
+ *   Sentinel ports, and clients ask the next one.
  *
  * Clients check the role of what they are told. A role port tells the node's real one, so there each node has
  * one address, as with Redis. Where there is none, the master is a standalone port, which always says
@@ -166,9 +168,16 @@ static bool votes(const struct replica *replica, const struct peer *peer)
     return replica->raft != NULL && membership_is_voter(replica, peer->member.node_id);
 }
 
+static bool has_role_port(const struct replica *replica, const struct peer *peer)
+{
+    const struct bus_plain_listeners *theirs = listeners_of(replica, peer);
+    return find_alike(theirs, SENTINEL_FOR_ROLES, false, 0) != NULL ||
+           find_alike(theirs, SENTINEL_FOR_ROLES, true, 0) != NULL;
+}
+
 /* This node cannot know which of the others serve. But a majority of them has one among the first few: of
  * three voters that is the first, of five one of two. These take turns, so that a client which asks again
- * finds it. NULL: it knows of no other. */
+ * finds it. NULL: it knows of no other that takes writes in every role. */
 static const struct peer *guess(const struct replica *replica)
 {
     const struct peer *others[PEERS_MAX];
@@ -177,7 +186,7 @@ static const struct peer *guess(const struct replica *replica)
         const struct peer *peer = &replica->peers->list[i];
         voters += votes(replica, peer);
         if (!peer->is_self && votes(replica, peer) && sentinel_can_name(replica, peer) &&
-            answers(replica, peer)) {
+            answers(replica, peer) && !has_role_port(replica, peer)) {
             others[count++] = peer;
         }
     }
@@ -204,7 +213,7 @@ bool plain_clients_are_taken(const struct replica *replica)
 
 bool sentinel_clients_are_taken(const struct replica *replica)
 {
-    return plain_clients_are_taken(replica) || guess(replica) != NULL;
+    return plain_clients_are_taken(replica) || !sentinel_master(replica)->is_self;
 }
 
 const struct peer *sentinel_master(const struct replica *replica)

@@ -5,8 +5,8 @@
  *   +slave, +sdown  slave HOST:PORT HOST PORT @ NAME MASTER-HOST MASTER-PORT   a replica comes, or goes
  *
  * Each node tells its own subscribers, and each of them the addresses for its listener. The master switches
- * when another leader is known, and once when this node sends its plain clients away. That it names itself
- * between two leaders is not told: clients would close connections that are about to go on.
+ * when another leader is known, and once when this node begins to guess. That it names itself between two
+ * leaders is not told: clients would close connections that are about to go on.
  *
  * At a plain listener only those hear it who subscribed by name. A pattern there is for an application's
  * messages. But Lettuce listens to its Sentinels by PSUBSCRIBE *, and asks again only after an event. So
@@ -187,7 +187,9 @@ static void end_turn(struct replica *replica)
     if (leader == RAFT_NODE_NONE) {
         if (told->leader_id != RAFT_NODE_NONE && !plain_clients_are_taken(replica)) {
             told->leader_id = RAFT_NODE_NONE;
-            follow_master(replica);
+            if (sentinel_clients_are_taken(replica)) {
+                follow_master(replica);
+            }
         }
         return;
     }
