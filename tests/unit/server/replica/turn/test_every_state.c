@@ -109,6 +109,10 @@ static bool is_served(struct user *user)
         !plain_clients_are_taken(user->client->node->replica)) {
         return true; /* a node that is long without a leader sends blocked clients away: plain_clients.c */
     }
+    if (user->listener == SENTINEL && user->mode == IN_MULTI && user->owed_count == 1 &&
+        user->client->node->running && !sentinel_clients_are_taken(user->client->node->replica)) {
+        return true; /* it was sent away while AUTH waited, and the EXEC behind that was not read yet */
+    }
     /* A node closes connections when it stops, and when they may have missed invalidations or messages. */
     return user->quits || user->owed_count == 0 || (user->mode & (TRACKS | SUBSCRIBES)) != 0 ||
            cluster_has_event(user->client->node, "stopping");
