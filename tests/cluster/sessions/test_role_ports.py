@@ -202,6 +202,27 @@ def test_a_follower_refuses_what_a_replica_of_redis_refuses(cluster, redis_pair)
     assert told(wait_for_story(cluster.nodes).role_address, cluster.followers()[0].role_address) == told(*redis_pair)
 
 
+@pytest.mark.without_tls
+def test_who_has_connected_to_a_frozen_leader_is_sent_away(cluster):
+    """It accepts 64 connections in a turn, so some only after it has stepped down."""
+    old = wait_for_story(cluster.nodes)
+    with contextlib.ExitStack() as stack:
+        with frozen(old):
+            clients = [stack.enter_context(Connection(old.role_address)) for _ in range(200)]
+            wait_for_story([node for node in cluster.nodes if node is not old])
+            for client in clients:
+                client.send("INCR", "late")
+        assert {client.read_until_closed() for client in clients} == {b""}
+    cluster.wait_until_all_follow()
+
+    def is_refused():
+        with contextlib.suppress(ConnectionLost), Connection(old.role_address) as client:
+            return codes(client.command("INCR", "late")) == "READONLY"
+
+    wait_until(is_refused, 10, "READONLY for those who come later")
+    assert wait_for_story(cluster.nodes).command("GET", "late") is None
+
+
 def test_a_refused_script_sends_no_message(cluster):
     wait_for_story(cluster.nodes)
     with standalone(cluster.nodes[0]) as listener, Connection(cluster.followers()[0].role_address) as client:

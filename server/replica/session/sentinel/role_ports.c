@@ -1,6 +1,7 @@
 /* role_ports.c: see role_ports.h. */
 #include "role_ports.h"
 
+#include "minimum.h"
 #include "replica_state.h"
 #include "sentinel.h"
 
@@ -8,11 +9,13 @@ enum { CONNECTING_MS = 500 }; /* from a Sentinel's answer until its client has c
 
 struct role_ports {
     bool is_master;
+    bool led;            /* at the end of the last turn, and did not hand over */
+    uint64_t deposed_ms; /* when it last lost the lead without a handover; 0: never */
 };
 
 struct client_role_ports {
     bool knows_master; /* the role when it connected */
-    bool is_misled;    /* this node may have been named to it as the master, between two leaders */
+    bool is_misled;    /* this node may have been named to it as the master, although it does not lead */
     bool is_outdated;  /* also if that role has come back */
 };
 
@@ -94,15 +97,27 @@ static void tick(struct replica *replica)
     }
 }
 
+static void end_turn(struct replica *replica)
+{
+    struct role_ports *ports = replica->sessions->role_ports;
+    if (ports->led && !replica_is_leader(replica)) {
+        ports->deposed_ms = replica->now_ms;
+    }
+    ports->led = replica_leads(replica);
+}
+
 static void open_client(struct replica *replica, struct replica_client *client)
 {
-    const uint64_t stood_in_ms = replica->sessions->sentinel->stood_in_ms;
+    const struct role_ports *ports = replica->sessions->role_ports;
+    const uint64_t named_ms = max_u64(replica->sessions->sentinel->stood_in_ms, ports->deposed_ms);
     client->role_ports->knows_master = replica_is_leader(replica);
     client->role_ports->is_misled =
-        !replica_is_leader(replica) && stood_in_ms != 0 && replica->now_ms < stood_in_ms + CONNECTING_MS;
+        !replica_is_leader(replica) &&
+        (ports->led || (named_ms != 0 && replica->now_ms < named_ms + CONNECTING_MS));
 }
 
 const struct feature role_ports_feature = {.node_bytes = sizeof(struct role_ports),
                                            .client_bytes = sizeof(struct client_role_ports),
                                            .open = open_client,
-                                           .tick = tick};
+                                           .tick = tick,
+                                           .end_turn = end_turn};

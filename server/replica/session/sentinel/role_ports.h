@@ -6,9 +6,9 @@
  * So a connection has one role for all its life. If that is the role of a replica, it takes no writes: the
  * part of a batch that a library sends there would run out of order.
  *
- * Between two leaders, a node names itself to Sentinel's clients (sentinel.c). Some of them never check the
- * role, and would get READONLY for ever. So the first write of such a connection waits for a leader, and then
- * ends the connection.
+ * Between two leaders, a node names itself to Sentinel's clients (sentinel.c). And a leader that was frozen
+ * may accept its clients only after it has stepped down. Some clients never check the role, and would get
+ * READONLY for ever. So the first write of such a connection waits for a leader, and then ends it.
  */
 #ifndef ROLE_PORTS_H
 #define ROLE_PORTS_H
