@@ -171,6 +171,20 @@ static uint64_t slice_bytes(const struct replica *replica, const struct scrub_pa
                             : min_u64(replica->options.scrub_rate / 8 + 1, SLICE_WORK_BYTES);
 }
 
+/* A pass leaves newer entries to the next one. Otherwise it would never come to the map, while the log grows
+ * faster than `scrub_rate`. */
+static uint64_t next_log_index(struct replica *replica)
+{
+    struct replica_scrub *scrub = replica->scrub;
+    struct log_store_state log;
+
+    log_store_get_state(replica->options.log, &log);
+    if (scrub->log_index == 0 || is_urgent(&scrub->log)) {
+        scrub->log_end = log.last.index;
+    }
+    return scrub->log_index > scrub->log_end ? UINT64_MAX : scrub->log_index;
+}
+
 static void submit(struct replica *replica, bool is_of_map)
 {
     struct replica_scrub *scrub = replica->scrub;
@@ -179,7 +193,7 @@ static void submit(struct replica *replica, bool is_of_map)
         disk_job_create(is_of_map ? DISK_JOB_MAP_SCRUB : DISK_JOB_LOG_SCRUB, replica->options.log);
 
     job->map = replica->map;
-    job->scrub_from = scrub->log_index;
+    job->scrub_from = is_of_map ? 0 : next_log_index(replica);
     job->scrub = (struct map_scrub_order){
         .work_bytes_max = slice_bytes(replica, part),
         .reads_disk = part->reads_disk,

@@ -37,6 +37,7 @@ struct replica_scrub {
     bool is_outdated;   /* ... and a check has begun since */
     bool is_in_map;     /* the pass has come to the map; before that, it reads the log */
     uint64_t log_index; /* the next entry to read; 0: the beginning of the log */
+    uint64_t log_end;   /* the last entry that this pass has to read */
     uint64_t next_ms;
     uint64_t found_ms;
     struct scrub_part log, map;

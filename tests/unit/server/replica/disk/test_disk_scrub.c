@@ -162,6 +162,22 @@ TEST(test_pitfall_27_a_node_whose_map_lost_a_key_stops_and_says_why)
     cluster_destroy(cluster);
 }
 
+TEST(test_a_pass_ends_though_the_log_grows_faster_than_it_is_read)
+{
+    struct cluster *cluster = create(1, 6);
+    struct cluster_node *node = cluster_node(cluster, 1);
+    cluster_crash(node);
+    cluster->defaults.scrub_rate = 20000;
+    assert_true(cluster_start_node(node));
+    struct cluster_client *client = cluster_connect(cluster_await_leader(cluster), 0);
+    for (int i = 0; i < 2000; i++) {
+        cluster_send_set(client, "key", 500);
+        cluster_run(cluster, 10);
+    }
+    assert_true(scrubs_of(node) > 0);
+    cluster_destroy(cluster);
+}
+
 TEST(test_slices_wait_for_checkpoints_and_may_be_off)
 {
     struct cluster *cluster = create(1, 6);
