@@ -323,15 +323,14 @@ const char *disk_space_refuses_growth(const struct replica *replica)
     return NULL;
 }
 
-/* Pieces that were written in vain would leave the files larger. Meanwhile the log holds some of them, and
- * small reserves become whole. */
+/* Pieces that were written in vain would leave the files larger. Meanwhile the log may grow by two thirds of
+ * them, and small reserves become whole. */
 const char *disk_space_refuses_upload(const struct replica *replica, uint64_t bytes)
 {
-    enum { LOG_PART = 4 };
     const struct disk_space *space = replica->disk_space;
     const uint64_t reserves =
         space->map.full_reserve_bytes + space->log.full_reserve_bytes - space->log.reserve_bytes;
-    return has_majority_room(replica, bytes + bytes / LOG_PART + reserves) ? NULL : DISK_ERROR;
+    return has_majority_room(replica, bytes + bytes / 3 * 2 + reserves) ? NULL : DISK_ERROR;
 }
 
 /* ---- leadership ---------------------------------------------------------------------------------- */
