@@ -36,6 +36,11 @@ uint64_t map_large_nodes_bytes(const struct map *map)
     return bytes;
 }
 
+uint64_t map_nodes_bytes(const struct map *map)
+{
+    return (map->store->nodes.leaves + map->store->nodes.large_value_pages) * map->store->page_bytes;
+}
+
 uint64_t map_used_bytes(const struct map *map)
 {
     return max_u64(map->store->reading.used_bytes, map_stored_bytes(map));

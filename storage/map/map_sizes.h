@@ -11,6 +11,9 @@ uint64_t map_large_values_bytes(const struct map *map);
 /* Bytes of all nodes of trees that have more than a few KiB, because an element is so large. O(1). */
 uint64_t map_large_nodes_bytes(const struct map *map);
 
+/* Bytes of the pages that the nodes of all trees have on the disk. O(1). */
+uint64_t map_nodes_bytes(const struct map *map);
+
 /* No key that only the disk has can be larger, even uncompressed. O(1). */
 uint64_t map_used_bytes(const struct map *map);
 

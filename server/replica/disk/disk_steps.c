@@ -101,6 +101,14 @@ uint64_t disk_steps_keys_max(const struct replica *replica)
                                                 : disk_steps_limits(replica)->entry / KEY_PAGES_BYTES;
 }
 
+/* A purge may remove 4,096 scattered fields of large hashes. Only its time can make it remove fewer. */
+uint64_t disk_steps_purge_until_ms(const struct replica *replica, uint64_t first_ms, uint64_t now_ms)
+{
+    enum { PURGE_BYTES_MAX = 128 << 20, SHORT_PURGE_MS = 4 };
+    const uint64_t bytes = min_u64(map_nodes_bytes(replica->map), PURGE_BYTES_MAX);
+    return bytes > disk_steps_limits(replica)->command ? min_u64(first_ms + SHORT_PURGE_MS, now_ms) : now_ms;
+}
+
 static uint64_t wanted_bytes(const struct replica *replica)
 {
     struct disk_steps *steps = replica->disk_steps;

@@ -35,6 +35,8 @@ const struct step_limits *disk_steps_limits(const struct replica *replica);
 uint64_t disk_steps_guess(const struct replica *replica, const struct command_call *call);
 /* How many scattered keys an entry may remove. */
 uint64_t disk_steps_keys_max(const struct replica *replica);
+/* Up to which time one purge may remove what is due. `first_ms`: the earliest expiry. */
+uint64_t disk_steps_purge_until_ms(const struct replica *replica, uint64_t first_ms, uint64_t now_ms);
 /* No entry is applied until a checkpoint has made room. `ahead_bytes`: of entries that come before it. */
 bool disk_steps_hold(const struct replica *replica, uint64_t ahead_bytes);
 bool disk_steps_want_checkpoint(const struct replica *replica);

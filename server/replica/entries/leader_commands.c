@@ -8,6 +8,7 @@
 
 #include "batch.h"
 #include "clocks.h"
+#include "disk_steps.h"
 #include "entry_codec.h"
 #include "import_row.h"
 #include "least_memory.h"
@@ -101,7 +102,7 @@ void leader_commands_purge(struct replica *replica)
     }
     const uint64_t clock_ms = clocks_stamp_ms(replica);
     if (expiry_ms <= clock_ms) {
-        propose(replica, COMMAND_OPCODE_PURGE, clock_ms);
+        propose(replica, COMMAND_OPCODE_PURGE, disk_steps_purge_until_ms(replica, expiry_ms, clock_ms));
         replica->batches->purge_in_flight = true;
     }
 }

@@ -2,11 +2,13 @@
 
 import os
 import re
+import time
 from random import Random
 
 import pytest
 
 import earlier
+from false_clock import Clock
 from full_disks import NO_ROOM, TOO_MUCH, Data, cluster_on_small_disks, restart_all, take_new_data, try_one_full_disk
 from kvcli import kvcli
 from kvd_cluster import standalone, wait_until
@@ -73,6 +75,26 @@ def test_a_node_that_the_last_release_left_stuck_gets_out(way, help):
             wait_until(lambda: client.command("SAVE") == "OK", 20, "a checkpoint")
             data.delete(client, "pipeline", numbers[third:data.count * 9 // 10] if help != "FLUSHALL" else [], 10_000)
         take_new_data(cluster, 2)
+
+
+def test_scattered_fields_that_expired_during_a_stop_go_in_steps():
+    due_ms = int(time.time() * 1000) + 3600_000
+
+    class Fields(Data):
+        def add(self, number):
+            expiry = ("PXAT", due_ms + number * 7919 % 1000) if number % 3 == 0 else ()
+            return "HSETEX", "all", *expiry, "FIELDS", 1, self.name(number), self.value(number)
+
+    with cluster_on_small_disks(1, MEGABYTES, SMALL) as cluster:
+        node, data = cluster.node(1), Fields("hash", 900, Random(1))
+        with standalone(node) as client:
+            data.fill(client, 0.5)
+        cluster.disks[0].take(0)
+        Clock(7200).configure(cluster)
+        restart_all(cluster)
+        wait_until(lambda: node.command("HLEN", "all") == data.count * 2 // 3, 20, "the fields to expire")
+        time.sleep(1)  # for the last purges
+        wait_until(lambda: node.command("SAVE") == "OK", 20, "a checkpoint")
 
 
 def test_deletions_go_on_while_a_member_is_down():

@@ -76,7 +76,8 @@ class Data:
     def ways(self):
         if self.kind == "list":
             return ["pipeline", "range", "transaction"]
-        return ["pipeline", "one command", "transaction", "script", "expiry" if self.kind in (*KEYS, "hash") else "range"]
+        own = ["expiry"] if self.kind in KEYS else [] if self.kind == "hash" else ["range"]  # HPEXPIRE needs room
+        return ["pipeline", "one command", "transaction", "script", *own]
 
     def remove(self, way, numbers, left):
         """The requests that remove so many items. Only a range chooses them by itself."""
@@ -87,7 +88,7 @@ class Data:
             return [{"set": ("SPOP", "all", count), "sorted set": ("ZREMRANGEBYRANK", "all", 0, count - 1), "list": ("LTRIM", "all", count, -1),
                      "stream": ("XTRIM", "all", "MAXLEN", left - count)}[self.kind]]
         if way == "expiry":
-            return [("HPEXPIRE", "all", 200, "FIELDS", 1, name) if self.kind == "hash" else ("PEXPIRE", name, 200) for name in names]
+            return [("PEXPIRE", name, 200) for name in names]
         return {"pipeline": singles, "one command": [(*head, *names)], "transaction": [("MULTI",), *singles, ("EXEC",)],
                 "script": [("EVAL", EACH, 0, head[0], "".join(head[1:]), *names)]}[way]
 
