@@ -219,6 +219,7 @@ $(B)/page.html: $(wildcard server/runtime/http/page/*)
 
 # kvd knows LMDB's insides, so LMDB is a part of each program. It becomes one object first, because only GNU ld reads the script.
 LMDB_SCRIPT := server/runtime/system/lmdb_code.ld
+STAMPED := pwrite pwrite64 writev # storage/lmdb/page_stamps.c
 LMDB_ARCHIVE := $(if $(LMDB),$(LMDB)/liblmdb.a,$(shell $(CC) -print-file-name=liblmdb.a 2>/dev/null))
 $(B)/objects/lmdb.o $(B)/static/lmdb.o: $(LMDB_SCRIPT) $(wildcard $(LMDB_ARCHIVE))
 	@mkdir -p $(@D)
@@ -226,7 +227,7 @@ $(B)/objects/lmdb.o $(B)/static/lmdb.o: $(LMDB_SCRIPT) $(wildcard $(LMDB_ARCHIVE
 	@version=$$(echo MDB_VERSION_MAJOR MDB_VERSION_MINOR MDB_VERSION_PATCH | $(CC) $(CFLAGS) -include lmdb.h -E -P - | tail -n 1 | tr ' ' .); \
 	grep -qsF "LMDB $$version:" $(LMDB_ARCHIVE) || \
 		{ echo "$(LMDB_ARCHIVE) is missing, or is not LMDB $$version as lmdb.h is. docs/building.md says how to build LMDB." >&2; exit 1; }
-	$(Q)$(CC) -r -nostdlib -fno-lto -T $(LMDB_SCRIPT) -o $@ -Wl,--whole-archive $(LMDB_ARCHIVE) -Wl,--no-whole-archive
+	$(Q)$(CC) -r -nostdlib -fno-lto -T $(LMDB_SCRIPT) $(STAMPED:%=-Wl,--wrap=%) -o $@ -Wl,--whole-archive $(LMDB_ARCHIVE) -Wl,--no-whole-archive
 $(call libraries,storage/lmdb): $(B)/objects/lmdb.o
 # Another LMDB has another lmdb.h, whose version lmdb_insides.c checks.
 $(call objects,$(filter-out storage/format/%,$(wildcard storage/*.c storage/*/*.c))): $(B)/objects/lmdb.o
@@ -468,7 +469,7 @@ $(B)/bench/%: $(B)/objects/tests/bench/%.o $(call libraries,$(SEES_tests/bench))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(link) -Wl,--as-needed -levent_core -lm
-$(B)/bench/floor: $(B)/objects/lmdb.o
+$(B)/bench/floor: $(LMDB_ARCHIVE)
 
 $(B)/bench/long_sync.so: tests/bench/preload/long_sync.c
 $(B)/report/jumping_clock.so: tests/report/preload/jumping_clock.c

@@ -4,9 +4,11 @@
 #include "allocate.h"
 #include "data_directory_internal.h"
 #include "minimum.h"
+#include "page_stamps.h"
 #include "storage_error.h"
 #include "storage_file.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -231,20 +233,25 @@ static enum storage_status give_up_live_files(const struct old_files_return *ord
     return status != STORAGE_OK ? status : repair_record_move_files(order->data, repairs, error);
 }
 
-/* The file has two names for a moment. A start refuses a map beside an empty log. */
+/* The files have two names for a moment. A start refuses a map beside an empty log. Only data.mdb must be
+ * there. */
 static enum storage_status link_map(const struct old_files_return *order, const char *folder,
                                     struct storage_error *error)
 {
+    static const char *const NAMES[] = {"data.mdb", PAGE_STAMPS_FILES};
     char *map = allocate_format("%s/map-%llu", order->data, (unsigned long long)order->map_generation);
-    char *from = allocate_format("%s/map-%llu/data.mdb", folder, (unsigned long long)order->map_generation);
-    char *to = allocate_format("%s/data.mdb", map);
     enum storage_status status = storage_create_directory(map, error);
-    if (status == STORAGE_OK && link(from, to) != 0) {
-        status = storage_fail_errno(error, from, "link the file");
+    for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0] && status == STORAGE_OK; i++) {
+        char *from =
+            allocate_format("%s/map-%llu/%s", folder, (unsigned long long)order->map_generation, NAMES[i]);
+        char *to = allocate_format("%s/%s", map, NAMES[i]);
+        if (link(from, to) != 0 && (i == 0 || errno != ENOENT)) {
+            status = storage_fail_errno(error, from, "link the file");
+        }
+        free(to);
+        free(from);
     }
     status = status != STORAGE_OK ? status : storage_sync_directory(map, error);
-    free(to);
-    free(from);
     free(map);
     return status;
 }

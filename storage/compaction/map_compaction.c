@@ -216,7 +216,7 @@ static enum storage_status commit_step(struct map_compaction *compaction, const 
         mdb_txn_abort(step->writing);
         return status;
     }
-    const int result = mdb_txn_commit(step->writing);
+    const int result = copied_pages_commit(&(struct copied_pages){.transaction = step->writing});
     return result == 0 ? renew_copy(copy, error)
                        : storage_fail_unfinished_lmdb(error, result, compaction->folder, "writing the copy");
 }
@@ -318,9 +318,12 @@ static enum storage_status move_file(const struct map_compaction *compaction, co
 enum storage_status map_compaction_end(struct map_compaction *compaction, struct storage_error *error)
 {
     if (compaction->is_switched) {
-        /* The lock file has the readers, for LMDB's own tools. Any of the two will do for a start. */
-        enum storage_status status = move_file(compaction, "data.mdb", error);
-        status = status != STORAGE_OK ? status : move_file(compaction, "lock.mdb", error);
+        /* The lock file has the readers, for LMDB's own tools. Any of the two will do for a start. A start between the renames finds the stamps lost, and checks the file. */
+        static const char *const NAMES[] = {"data.mdb", PAGE_STAMPS_FILES, "lock.mdb"};
+        enum storage_status status = STORAGE_OK;
+        for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0] && status == STORAGE_OK; i++) {
+            status = move_file(compaction, NAMES[i], error);
+        }
         status = status != STORAGE_OK ? status : storage_sync_directory(compaction->old->directory, error);
         if (status != STORAGE_OK) {
             return status;

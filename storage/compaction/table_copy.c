@@ -4,6 +4,7 @@
 #include "lmdb_environment.h"
 #include "map_structure.h"
 #include "read_ahead.h"
+#include "stamped_reads.h"
 #include "storage_bytes.h"
 
 #include <assert.h>
@@ -54,7 +55,7 @@ static uint64_t number_of(const struct table_walk *walk)
 
 static int move(struct table_walk *walk, MDB_cursor_op where)
 {
-    const int result = mdb_cursor_get(walk->from, &walk->key, &walk->value, where);
+    const int result = stamped_cursor_get(walk->from, &walk->key, &walk->value, where);
     const size_t name_size = name_of(walk)->mv_size;
     const bool is_sound = name_size > 0 && name_size <= MAP_NAME_BYTES_MAX &&
                           (!is_index(walk) || walk->key.mv_size == NUMBER_BYTES);
@@ -87,7 +88,7 @@ static int seek(struct table_walk *walk)
     int result = move(walk, MDB_SET_RANGE);
     if (result == 0 && is_index(walk) && is_copied(walk)) { /* millions of names may have this number */
         MDB_val key = number, value = name;
-        result = mdb_cursor_get(walk->from, &key, &value, MDB_GET_BOTH_RANGE);
+        result = stamped_cursor_get(walk->from, &key, &value, MDB_GET_BOTH_RANGE);
         if (result == MDB_NOTFOUND) {
             result = move(walk, MDB_SET_KEY);
             return result != 0 ? result : move(walk, MDB_NEXT_NODUP);
@@ -202,7 +203,7 @@ static int copy_meta(struct table_copy *copy)
     MDB_val key, value;
     int result = mdb_drop(copy->writing, copy->to->meta, 0);
     result = result != 0 ? result : mdb_cursor_open(copy->reading, copy->from->meta, &cursor);
-    while (result == 0 && (result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
+    while (result == 0 && (result = stamped_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
         count(copy, &key, &value);
         result = mdb_put(copy->writing, copy->to->meta, &key, &value, 0);
     }

@@ -8,6 +8,7 @@
 #include "lmdb_page.h"
 #include "map_subtrees.h"
 #include "minimum.h"
+#include "stamped_reads.h"
 #include "storage_error.h"
 
 #define SAVED_NAME "compressed"
@@ -44,7 +45,7 @@ int saved_pages_get(MDB_txn *transaction, MDB_dbi meta_table, struct saved_pages
     const uint8_t *body = NULL;
     size_t size = 0;
     MDB_val record;
-    const int result = mdb_get(transaction, meta_table, &(MDB_val){sizeof name - 1, name}, &record);
+    const int result = stamped_get(transaction, meta_table, &(MDB_val){sizeof name - 1, name}, &record);
 
     *saved = (struct saved_pages){0};
     if (result != 0) {

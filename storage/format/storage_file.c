@@ -205,20 +205,27 @@ int storage_allocate_blocks(int file, int mode, uint64_t from, uint64_t to)
     return result == ENOSYS ? EOPNOTSUPP : result;
 }
 
-enum storage_status storage_write_at(int file, const uint8_t *bytes, size_t size, uint64_t offset,
-                                     const char *path, struct storage_error *error)
+int storage_write_all(int file, const uint8_t *bytes, size_t size, uint64_t offset)
 {
     while (size > 0) {
         ssize_t written = pwrite(file, bytes, size, (off_t)offset);
         if (written < 0 && errno != EINTR) {
-            return storage_fail_unfinished(error, errno, path, "writing to a file");
+            return errno;
         }
         size_t count = written < 0 ? 0 : (size_t)written;
         bytes += count;
         size -= count;
         offset += count;
     }
-    return STORAGE_OK;
+    return 0;
+}
+
+enum storage_status storage_write_at(int file, const uint8_t *bytes, size_t size, uint64_t offset,
+                                     const char *path, struct storage_error *error)
+{
+    const int reason = storage_write_all(file, bytes, size, offset);
+
+    return reason == 0 ? STORAGE_OK : storage_fail_unfinished(error, reason, path, "writing to a file");
 }
 
 enum storage_status storage_check_place(int file, const char *path, struct storage_error *error)

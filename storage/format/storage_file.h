@@ -66,6 +66,7 @@ enum storage_status storage_write_at(int file, const uint8_t *bytes, size_t size
 enum storage_status storage_read_at(int file, uint8_t *bytes, size_t size, uint64_t offset, const char *path,
                                     struct storage_error *error) STORAGE_MUST_CHECK;
 /* The same for who can do without. 0; ENODATA: the file ends early; or another errno. */
+int storage_write_all(int file, const uint8_t *bytes, size_t size, uint64_t offset);
 int storage_read_all(int file, uint8_t *bytes, size_t size, uint64_t offset);
 
 /* A small file as a whole. One that is missing is empty. The text ends with a zero byte, and is cut at

@@ -22,6 +22,13 @@ static bool is_key_above(const struct lmdb_path *path, const struct page_record 
     return page_record_is_above(record, &key, path->tree.has_integer_keys);
 }
 
+static bool is_in_its_place(const struct lmdb_tree *tree, const uint8_t *page)
+{
+    const uint64_t number = page_read_head(page).number;
+
+    return lmdb_tree_page(tree, number) == page && lmdb_tree_has_stamp(tree, number, page);
+}
+
 /* Leaves of values have no numbers. So the keys of the branches above must say that it is the right one. */
 static bool is_within_bounds(const struct lmdb_path *path)
 {
@@ -50,7 +57,7 @@ static size_t enter_page(struct lmdb_path *path, const uint8_t *page, bool is_le
     if (path->is_inner) {
         return page_check_inner(page, tree->page_bytes);
     }
-    if (lmdb_tree_page(tree, head.number) != page) {
+    if (!is_in_its_place(tree, page)) {
         return 0;
     }
     const uint32_t owner = tree->owners[head.number];
@@ -115,7 +122,7 @@ static bool read_present(const struct lmdb_path *path, struct page_record *recor
     const struct lmdb_level *at = &path->levels[leaf];
     struct page_record other;
 
-    return (path->is_inner || lmdb_tree_page(&path->tree, page_read_head(at->page).number) == at->page) &&
+    return (path->is_inner || is_in_its_place(&path->tree, at->page)) &&
            read_at(path, leaf, at->slot, record) &&
            record->key > at->page + page_read_head(at->page).records_begin &&
            (at->slot == 0 ||

@@ -13,30 +13,62 @@
 #error "kvd needs LMDB 0.9.24 to 0.9.36, but lmdb.h has another version. docs/building.md says what to do."
 #endif
 
-/* No function leads to the list, so this knows where it is. Without the list LMDB takes those pages for
- * unchanged ones, and would copy one that it changes again. */
+/* MDB_txn. A list of pages begins with its count, and has its capacity before that. */
+struct transaction_insides {
+    const void *relatives[2];
+    size_t next_page, id;
+    MDB_env *environment;
+    size_t *freed;
+    const void *loose;
+    int loose_count;
+    size_t *written_early;
+};
+
+static struct transaction_insides *open_transaction(MDB_txn *transaction)
+{
+    struct transaction_insides *insides = (struct transaction_insides *)transaction;
+
+    assert(insides->id == mdb_txn_id(transaction) && insides->environment == mdb_txn_env(transaction));
+    return insides;
+}
+
+/* Without the list LMDB takes those pages for unchanged ones, and would copy one that it changes again. */
 void lmdb_insides_end_transaction(MDB_txn *transaction)
 {
 #if MDB_VERSION_PATCH == 24
-    enum { ID = 3, ENVIRONMENT = 4, LIST = 8 }; /* words of the transaction */
-    void *words[LIST + 1];
-    memcpy((void *)words, transaction, sizeof words);
-    assert((uintptr_t)words[ID] == mdb_txn_id(transaction) && words[ENVIRONMENT] == mdb_txn_env(transaction));
-    if (words[LIST] != NULL) {
-        free((size_t *)words[LIST] - 1); /* its capacity comes first */
-        ((void **)transaction)[LIST] = NULL;
+    struct transaction_insides *insides = open_transaction(transaction);
+
+    if (insides->written_early != NULL) {
+        free(insides->written_early - 1);
+        insides->written_early = NULL;
     }
 #else
     (void)transaction;
 #endif
 }
 
+struct lmdb_freed lmdb_insides_get_freed(MDB_txn *transaction)
+{
+    const size_t *list = open_transaction(transaction)->freed;
+
+    return (struct lmdb_freed){list + 1, list[0]};
+}
+
 /* MDB_env. */
 struct environment_insides {
-    int numbers[11];
-    const void *pointers[8];
+    int file, lock_file, synced_file, numbers[8];
+    const char *path;
+    const uint8_t *mapping;
+    const void *pointers[6];
     size_t map_bytes, file_bytes, pages_max;
 };
+
+struct lmdb_files lmdb_insides_get_files(MDB_env *environment)
+{
+    const struct environment_insides *insides = (const struct environment_insides *)environment;
+
+    return (struct lmdb_files){insides->file, insides->synced_file, insides->mapping};
+}
 
 /* mdb_env_set_mapsize() would map the file anew, under its readers. */
 void lmdb_insides_limit_file(MDB_env *environment, uint64_t bytes)

@@ -15,6 +15,20 @@
  * its list of the pages that it has written out early: a mebibyte for each such transaction (ITS#9155). */
 void lmdb_insides_end_transaction(MDB_txn *transaction);
 
+/* The pages that a write transaction has freed so far, in that order. Valid until its next change. */
+struct lmdb_freed {
+    const size_t *pages;
+    size_t count;
+};
+struct lmdb_freed lmdb_insides_get_freed(MDB_txn *transaction);
+
+/* How LMDB has opened data.mdb. Any thread. */
+struct lmdb_files {
+    int pages, heads; /* the descriptors by which it writes */
+    const uint8_t *mapping;
+};
+struct lmdb_files lmdb_insides_get_files(MDB_env *environment);
+
 /* From now on a transaction that would write beyond so many bytes of the file gets MDB_MAP_FULL. They must
  * include all that was committed. 0: up to the map size again. Only the thread that writes, between its
  * transactions. */

@@ -22,7 +22,7 @@ struct table_record {
 /* MDB_page; after it come the places of the records in the page, 2 bytes each. */
 struct page_head {
     uint64_t number;
-    uint16_t unused, flags;
+    uint16_t stamp, flags; /* LMDB has no use for the first: page_stamps.h */
     union {
         struct {
             uint16_t places_end, records_begin;

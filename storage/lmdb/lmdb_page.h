@@ -2,7 +2,7 @@
  * look as expected is left to LMDB.
  *
  * The form is that of LMDB 0.9 (MDB_DATA_VERSION 1; mdb.c: MDB_page, MDB_node): the page's number (8 bytes),
- * 2 unused, flags (2), end of the list of places (2), begin of the records (2), then the list, 2 bytes each.
+ * stamp (2), flags (2), end of the list of places (2), begin of the records (2), then the list, 2 bytes each.
  * A record: size of the value (4), flags (2), size of the key (2), key, value.
  */
 #ifndef LMDB_PAGE_H

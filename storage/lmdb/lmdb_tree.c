@@ -38,12 +38,21 @@ static bool find_record(const struct lmdb_tree *tree, const uint8_t *page, uint1
 
 /* ---- checks ---- */
 
+bool lmdb_tree_has_stamp(const struct lmdb_tree *tree, uint64_t number, const uint8_t *content)
+{
+    const uint16_t stamp =
+        tree->stamps == NULL ? 0 : atomic_load_explicit(&tree->stamps[number], memory_order_relaxed);
+
+    return stamp == 0 || stamp == page_read_head(content).stamp;
+}
+
 bool lmdb_tree_has_leaf(const struct lmdb_tree *tree, const uint8_t *place, const uint8_t *content)
 {
     const uint64_t number = page_read_head(content).number;
 
     return lmdb_tree_page(tree, number) == place &&
-           tree->owners[number] - tree->first_leaf < tree->leaves_count;
+           tree->owners[number] - tree->first_leaf < tree->leaves_count &&
+           lmdb_tree_has_stamp(tree, number, content);
 }
 
 bool lmdb_tree_check_leaf(const struct lmdb_tree *tree, uint64_t number)
@@ -68,7 +77,7 @@ bool lmdb_tree_check_branch(const struct lmdb_tree *tree, uint64_t number)
     const uint8_t *page = lmdb_tree_page(tree, number);
     const size_t count = page_check_records(page, tree->page_bytes, LMDB_BRANCH, tree->has_integer_keys);
     const uint32_t first = count == 0 ? LMDB_PAGE_FREE : find_owner_below(tree, page, 0);
-    bool is_sound = page_read_head(page).number == number &&
+    bool is_sound = page_read_head(page).number == number && lmdb_tree_has_stamp(tree, number, page) &&
                     (first == LMDB_PAGE_BRANCH || first - tree->first_leaf < tree->leaves_count);
 
     for (size_t i = 1; i < count && is_sound; i++) {
@@ -96,6 +105,7 @@ bool lmdb_tree_check_value(const struct lmdb_tree *tree, const MDB_val *value)
     }
     const struct page_head head = page_read_head(tree->file + offset);
     return head.number == offset / tree->page_bytes && head.flags == LMDB_LARGE &&
+           lmdb_tree_has_stamp(tree, head.number, tree->file + offset) &&
            head.large_pages <= tree->pages_count - head.number &&
            sizeof head + value->mv_size <= head.large_pages * tree->page_bytes;
 }

@@ -1,6 +1,6 @@
 /* lmdb_tree.h: lookups in a table of LMDB, past its interface.
  *
- * A record is found only on a leaf that belongs to the table (page_owners.h). That it is not found proves
+ * A record is found only on a leaf that belongs to the table (page_owners.h), and has its stamp. That it is not found proves
  * nothing: a key or a branch may be altered. lmdb_cursor.h can prove it.
  *
  * Whoever reads a page that is not in memory waits for the disk. So a caller can also follow the way to a key
@@ -12,6 +12,7 @@
 #define LMDB_TREE_H
 
 #include <lmdb.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -30,7 +31,8 @@ struct lmdb_tree {
     unsigned levels; /* pages on the way to a record, from the root to the leaf */
     bool has_integer_keys;
     uint64_t records_count;
-    const uint32_t *owners; /* for each page of the file: its use, or its number among all leaves */
+    const _Atomic uint16_t *stamps; /* for each page of the file (page_stamps.h); NULL: it has none */
+    const uint32_t *owners;         /* for each page of the file: its use, or its number among all leaves */
     uint32_t first_leaf, leaves_count, branches_count;
 };
 
@@ -39,6 +41,9 @@ static inline const uint8_t *lmdb_tree_page(const struct lmdb_tree *tree, uint64
 {
     return number < tree->pages_count ? tree->file + number * tree->page_bytes : NULL;
 }
+
+/* `content` is the page with this number, or a copy of it. It is not read if its stamp is not known. */
+bool lmdb_tree_has_stamp(const struct lmdb_tree *tree, uint64_t number, const uint8_t *content);
 
 /* `content` is the page at `place`, or a copy of it. */
 bool lmdb_tree_has_leaf(const struct lmdb_tree *tree, const uint8_t *place, const uint8_t *content);
@@ -62,7 +67,7 @@ bool lmdb_tree_check_record(const struct lmdb_tree *tree, const MDB_val *key, co
 bool lmdb_tree_read_value(const struct lmdb_tree *tree, const uint8_t *leaf, const struct page_record *record,
                           MDB_val *value);
 
-/* A large value's first page says that it belongs where it is, and is no copy of another one. */
+/* A large value's first page says that it belongs where it is, and is no copy of another one, nor an old one. */
 bool lmdb_tree_check_value(const struct lmdb_tree *tree, const MDB_val *value);
 
 /* The page below this one on the way to the key; looks at `page` only. NULL: `page` is not as expected. */

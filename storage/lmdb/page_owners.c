@@ -3,7 +3,9 @@
 
 #include "allocate.h"
 #include "lmdb_cursor.h"
+#include "lmdb_insides.h"
 #include "lmdb_layout.h"
+#include "page_stamps.h"
 #include "read_ahead.h"
 #include "storage_file.h"
 #include "storage_lmdb_error.h"
@@ -16,7 +18,6 @@
 
 enum {
     META_PAGES = 2,
-    TABLE_OF_TABLES = 1, /* its MDB_dbi */
     TABLE_NAME_BYTES_MAX = 15,
     TABLE_FLAGS =
         MDB_REVERSEKEY | MDB_DUPSORT | MDB_INTEGERKEY | MDB_DUPFIXED | MDB_INTEGERDUP | MDB_REVERSEDUP,
@@ -115,58 +116,12 @@ int page_owners_check_head(const char *path)
 
 /* ---- where the file is mapped ---- */
 
-/* Where the name of the first table is in the file. */
-static int find_first_name(int file, const struct meta_page *meta, uint64_t *offset)
-{
-    const size_t page_bytes = meta->free.page_bytes;
-    uint8_t *page = allocate(page_bytes);
-    uint64_t number = meta->tables.root;
-    int result = MDB_SUCCESS;
-
-    for (unsigned levels = meta->tables.levels; levels > 0 && result == 0; levels--) {
-        struct page_record record;
-
-        result = number > meta->last_page
-                     ? MDB_CORRUPTED
-                     : storage_read_for_lmdb(file, page, page_bytes, number * page_bytes);
-        if (result == 0 &&
-            page_check_records(page, page_bytes, levels > 1 ? LMDB_BRANCH : LMDB_LEAF, false) >
-                (levels > 1) &&
-            page_read_record(page, page_bytes, 0, &record)) {
-            *offset = number * page_bytes + (size_t)(record.key - page);
-            number = page_record_child(&record);
-        } else if (result == 0) {
-            result = MDB_CORRUPTED;
-        }
-    }
-    free(page);
-    return result;
-}
-
-/* LMDB does not tell. So it is asked for a key whose place in the file is known. The environment keeps the
- * answer. */
-static int find_mapping(MDB_env *environment, int file, const struct meta_page *meta)
-{
-    MDB_txn *transaction = NULL;
-    MDB_cursor *cursor = NULL;
-    MDB_val name = {0};
-    uint64_t offset = 0;
-    int result = find_first_name(file, meta, &offset);
-
-    result = result != 0 ? result : mdb_txn_begin(environment, NULL, MDB_RDONLY, &transaction);
-    result = result != 0 ? result : mdb_cursor_open(transaction, TABLE_OF_TABLES, &cursor);
-    result = result != 0 ? result : mdb_cursor_get(cursor, &name, NULL, MDB_FIRST);
-    mdb_cursor_close(cursor);
-    mdb_txn_abort(transaction);
-    return result != 0 ? result : mdb_env_set_userctx(environment, (uint8_t *)name.mv_data - offset);
-}
-
 const uint8_t *page_owners_get_file(MDB_env *environment)
 {
     return mdb_env_get_userctx(environment);
 }
 
-/* The first time, which also finds the mapping. */
+/* The first time, which also notes the mapping. */
 static int read_first_metas(MDB_env *environment, int file, struct meta_page metas[2])
 {
     struct stat information = {0};
@@ -176,7 +131,10 @@ static int read_first_metas(MDB_env *environment, int file, struct meta_page met
     if (result != 0 || metas[0].transaction == 0) {
         return result;
     }
-    return metas[0].tables.levels == 0 ? MDB_CORRUPTED : find_mapping(environment, file, &metas[0]);
+    return metas[0].tables.levels == 0
+               ? MDB_CORRUPTED
+               : mdb_env_set_userctx(environment,
+                                     (void *)(uintptr_t)lmdb_insides_get_files(environment).mapping);
 }
 
 /* Later they are taken from the mapping, as LMDB does for each transaction. Every write begins here, and must
@@ -262,7 +220,8 @@ static bool claim_children(struct page_owners *owners, const struct lmdb_tree *t
     struct page_record record;
     const uint8_t *page = lmdb_tree_page(tree, number);
     const size_t count = page_check_records(page, tree->page_bytes, LMDB_BRANCH, tree->has_integer_keys);
-    bool is_sound = count > 0 && page_read_head(page).number == number;
+    bool is_sound =
+        count > 0 && page_read_head(page).number == number && lmdb_tree_has_stamp(tree, number, page);
 
     for (size_t i = 0; i < count && levels > 2; i++) {
         if (page_read_record(page, tree->page_bytes, i, &record) &&
@@ -379,7 +338,9 @@ static bool claim_all(struct page_owners *owners, const struct table_record *tab
     int result =
         claim_tree(owners, table, &tree) ? lmdb_cursor_seek(&cursor, &tree, NULL, NULL) : MDB_CORRUPTED;
 
-    for (; result == 0 && claim_named(owners, &cursor.key, &cursor.value); count++) {
+    for (; result == 0 && lmdb_tree_check_value(&tree, &cursor.value) &&
+           claim_named(owners, &cursor.key, &cursor.value);
+         count++) {
         result = lmdb_cursor_next(&cursor);
     }
     return result == MDB_NOTFOUND && count == table->records;
@@ -445,6 +406,7 @@ int page_owners_find(MDB_env *environment, const struct page_owners *earlier, st
     if (result != 0) {
         return result;
     }
+    const struct lmdb_tree *stamped = page_stamps_find(environment);
     struct page_owners *found = allocate_zeroed(1, sizeof *found);
 
     found->references = 1;
@@ -454,7 +416,8 @@ int page_owners_find(MDB_env *environment, const struct page_owners *earlier, st
     found->empty = (struct lmdb_tree){.file = page_owners_get_file(environment),
                                       .page_bytes = metas[0].free.page_bytes,
                                       .pages_count = metas[0].last_page + 1,
-                                      .owners = found->pages};
+                                      .owners = found->pages,
+                                      .stamps = stamped == NULL ? NULL : stamped->stamps};
     if (found->transaction > 0 && !claim_file(found, metas, earlier)) {
         page_owners_unref(found);
         return MDB_CORRUPTED;
@@ -536,21 +499,16 @@ static int compare_leaves(const void *wanted, const void *table)
     return leaf < tree->first_leaf ? -1 : leaf - tree->first_leaf >= tree->leaves_count;
 }
 
-int page_owners_check_replaced(const struct page_owners *before, const struct page_owners *after,
-                               const uint8_t *checked,
-                               bool (*was_dropped)(const void *context, const char *table),
-                               const void *context)
+bool page_owners_check_copied(const struct page_owners *owners, uint64_t number, const uint8_t *checked)
 {
-    for (uint64_t i = 0; i < before->empty.pages_count && i < after->empty.pages_count; i++) {
-        if (before->pages[i] < LMDB_PAGE_FIRST_LEAF || after->pages[i] >= LMDB_PAGE_FIRST_LEAF ||
-            (checked[i / 8] >> i % 8 & 1) != 0) {
-            continue;
-        }
-        const struct owned_table *table =
-            bsearch(&before->pages[i], before->tables, before->tables_count, sizeof *table, compare_leaves);
-        if (table != NULL && !was_dropped(context, table->name) && !lmdb_tree_check_leaf(&table->tree, i)) {
-            return MDB_CORRUPTED;
-        }
+    if (number >= owners->empty.pages_count || owners->pages[number] == LMDB_PAGE_FREE ||
+        (checked != NULL && (checked[number / 8] >> number % 8 & 1) != 0)) {
+        return true;
     }
-    return MDB_SUCCESS;
+    const struct owned_table *table =
+        bsearch(&owners->pages[number], owners->tables, owners->tables_count, sizeof *table, compare_leaves);
+
+    return table != NULL
+               ? lmdb_tree_check_leaf(&table->tree, number)
+               : lmdb_tree_has_stamp(&owners->empty, number, lmdb_tree_page(&owners->empty, number));
 }

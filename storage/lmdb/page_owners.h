@@ -47,12 +47,8 @@ bool page_owners_have_undone_commit(const struct page_owners *owners);
 int page_owners_open_tree(const struct page_owners *owners, const char *name, unsigned flags,
                           struct lmdb_tree *tree);
 
-/* Checks the leaves that a commit has replaced, in the tables that it has not dropped. LMDB has copied from
- * them, and a record that it has overlooked there leaves no trace in the copy. `checked`: as in
- * write_guard.h, which does not see every page. */
-int page_owners_check_replaced(const struct page_owners *before, const struct page_owners *after,
-                               const uint8_t *checked,
-                               bool (*was_dropped)(const void *context, const char *table),
-                               const void *context);
+/* Checks a page that the next transaction has freed (copied_pages.h). One that was free before passes.
+ * `checked`: as in write_guard.h, which does not see every page. It may be NULL. */
+bool page_owners_check_copied(const struct page_owners *owners, uint64_t number, const uint8_t *checked);
 
 #endif

@@ -5,22 +5,31 @@
 #include "lmdb_layout.h"
 #include "lmdb_page.h"
 
-static bool check_page_once(const struct write_guard *guard, uint64_t number)
+/* True: it was checked before. */
+static bool note_checked(const struct write_guard *guard, uint64_t number)
+{
+    const uint8_t before = guard->checked[number / 8];
+
+    guard->checked[number / 8] |= (uint8_t)(1U << number % 8);
+    return guard->checked[number / 8] == before;
+}
+
+/* The stamp is compared each time, because the page may have been read from the disk again. */
+static bool check_page(const struct write_guard *guard, uint64_t number)
 {
     const struct lmdb_tree *tree = &guard->tree;
     const uint32_t owner = tree->owners[number];
-    const uint8_t bit = (uint8_t)(1U << number % 8);
+    const uint8_t *page = lmdb_tree_page(tree, number);
+    const bool has_stamp = lmdb_tree_has_stamp(tree, number, page);
 
-    if ((guard->checked[number / 8] & bit) != 0) {
-        return true;
+    if (!has_stamp || note_checked(guard, number)) {
+        return has_stamp;
     }
-    guard->checked[number / 8] |= bit;
     if (owner != LMDB_PAGE_OF_VALUES) {
         return owner == LMDB_PAGE_BRANCH
                    ? lmdb_tree_check_branch(tree, number)
                    : lmdb_tree_check_leaf(tree, number) && lmdb_tree_check_leaf_range(tree, number);
     }
-    const uint8_t *page = lmdb_tree_page(tree, number);
     const struct page_head head = page_read_head(page);
 
     return head.number == number &&
@@ -34,7 +43,7 @@ static bool pass_page(void *context, const uint8_t *page, size_t page_bytes)
     const uint64_t number = (size_t)(page - guard->tree.file) / page_bytes;
 
     guard->leaf = guard->tree.owners[number] >= LMDB_PAGE_FIRST_LEAF ? page : guard->leaf;
-    return check_page_once(guard, number);
+    return check_page(guard, number);
 }
 
 /* For keys that ascend. */
@@ -45,7 +54,8 @@ static bool is_on_last_leaf(const struct write_guard *guard, const MDB_val *key)
         guard->leaf == NULL ? 0 : page_count_records(guard->leaf, tree->page_bytes, LMDB_LEAF);
     struct page_record last;
 
-    return count > 0 && page_read_record(guard->leaf, tree->page_bytes, count - 1, &last) &&
+    return count > 0 && lmdb_tree_has_leaf(tree, guard->leaf, guard->leaf) &&
+           page_read_record(guard->leaf, tree->page_bytes, count - 1, &last) &&
            (page_record_is_above(&last, key, tree->has_integer_keys) ||
             tree->owners[(size_t)(guard->leaf - tree->file) / tree->page_bytes] + 1 ==
                 tree->first_leaf + tree->leaves_count);
@@ -62,11 +72,17 @@ int write_guard_check(struct write_guard *guard, const MDB_val *key, const MDB_v
 
 int write_guard_check_old_value(const struct write_guard *guard, const MDB_val *key, const MDB_val *value)
 {
-    return guard->tree.levels == 0 ||
-                   lmdb_page_is_shared(guard->tree.page_bytes, key->mv_size, value->mv_size) ||
-                   lmdb_tree_check_value(&guard->tree, value)
-               ? MDB_SUCCESS
-               : MDB_CORRUPTED;
+    const struct lmdb_tree *tree = &guard->tree;
+
+    if (tree->levels == 0 || lmdb_page_is_shared(tree->page_bytes, key->mv_size, value->mv_size)) {
+        return MDB_SUCCESS;
+    }
+    const uint64_t number = ((uintptr_t)value->mv_data - (uintptr_t)tree->file) / tree->page_bytes;
+
+    if (number < tree->pages_count && tree->owners[number] == LMDB_PAGE_OF_VALUES) {
+        (void)note_checked(guard, number);
+    }
+    return lmdb_tree_check_value(tree, value) ? MDB_SUCCESS : MDB_CORRUPTED;
 }
 
 /* ---- the pages of a cursor ---- */
@@ -89,7 +105,7 @@ static bool check_way(const struct write_guard *guard, struct lmdb_way way)
     for (unsigned level = 0; level < way.levels; level++) {
         const uint64_t number = ((uintptr_t)way.pages[level] - (uintptr_t)tree->file) / tree->page_bytes;
 
-        if (is_old(tree, number) && !check_page_once(guard, number)) {
+        if (is_old(tree, number) && !check_page(guard, number)) {
             return false;
         }
     }
@@ -116,7 +132,7 @@ static bool check_child(const struct write_guard *guard, const uint8_t *branch, 
             !is_old(tree, page_record_child(&record))) {
             return true;
         }
-        if (!check_page_once(guard, page_record_child(&record))) {
+        if (!check_page(guard, page_record_child(&record))) {
             return false;
         }
         branch = lmdb_tree_page(tree, page_record_child(&record));

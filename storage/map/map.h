@@ -76,6 +76,8 @@ void map_note_damage(struct map *map, const char *damage);
 void map_forget_damage(struct map *map);
 
 const struct map_suspect *map_damage_suspect(const struct map *map);
+/* The file may give old values, until a pass of the scrub has ended (page_stamps.h). */
+bool map_has_lost_stamps(const struct map *map);
 
 /* As of everything that was applied. Valid until the next call that changes the map. */
 const struct map_meta *map_get_meta(const struct map *map);

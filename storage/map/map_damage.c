@@ -22,6 +22,11 @@ const char *map_damage(const struct map *map)
     return map->store->damage[0] == '\0' ? NULL : map->store->damage;
 }
 
+bool map_has_lost_stamps(const struct map *map)
+{
+    return page_stamps_are_lost(map->store->stamps);
+}
+
 void map_note_damage(struct map *map, const char *damage)
 {
     if (map_damage(map) == NULL) {

@@ -104,7 +104,7 @@ static enum storage_status map_loader_commit(struct map_loader *loader, struct s
         loader->transaction = NULL;
         return status;
     }
-    int result = mdb_txn_commit(loader->transaction);
+    int result = copied_pages_commit(&(struct copied_pages){.transaction = loader->transaction});
     loader->transaction = NULL;
     if (result == 0 && (result = mdb_env_get_fd(loader->store.environment, &file)) == 0) {
         storage_start_writing_back(file);
@@ -242,6 +242,10 @@ static enum storage_status map_loader_open(struct map_loader *loader, size_t map
         status = lmdb_environment_open_unsynced(&environment, &loader->store.environment, error);
     }
     if (status == STORAGE_OK) {
+        status = page_stamps_open(loader->store.environment, loader->store.directory, &loader->store.stamps,
+                                  error);
+    }
+    if (status == STORAGE_OK) {
         status = space_reserve_open(&loader->store.space, loader->store.environment, loader->store.directory,
                                     0, false, error);
     }
@@ -293,6 +297,7 @@ static void map_loader_close_environment(struct map_loader *loader)
         loader->transaction = NULL;
     }
     if (loader->store.environment != NULL) {
+        page_stamps_close(loader->store.stamps);
         mdb_env_close(loader->store.environment);
         loader->store.environment = NULL;
     }
@@ -436,7 +441,8 @@ static enum storage_status map_loader_seal(struct map_loader *loader, struct sto
 /* Makes all of it durable, and closes it. */
 static enum storage_status map_loader_sync(struct map_loader *loader, struct storage_error *error)
 {
-    int result = lmdb_environment_sync(loader->store.environment);
+    int result = page_stamps_sync(loader->store.stamps);
+    result = result != 0 ? result : lmdb_environment_sync(loader->store.environment);
     if (result != 0) {
         return map_loader_fail(loader, result, error);
     }

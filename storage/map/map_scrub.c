@@ -420,6 +420,7 @@ static enum storage_status end_table(struct walk *walk, struct storage_error *er
         if (progress->part == MAP_DATABASES) {
             progress->part = 0;
             walk->slice->is_pass_over = true;
+            page_stamps_trust(walk->store->stamps);
         }
         break;
     }

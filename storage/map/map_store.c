@@ -8,6 +8,7 @@
 #include "lmdb_environment.h"
 #include "lmdb_page.h"
 #include "map_structure.h"
+#include "stamped_reads.h"
 #include "storage_bytes.h"
 #include "storage_file.h"
 #include "storage_hash.h"
@@ -54,7 +55,7 @@ int map_store_get_meta(const struct map_store *store, MDB_txn *transaction, MDB_
 {
     char name[] = MAP_META_NAME;
     MDB_val key = {sizeof name - 1, name};
-    return mdb_get(transaction, store->meta, &key, record);
+    return stamped_get(transaction, store->meta, &key, record);
 }
 
 enum storage_status map_store_read_meta(const struct map_store *store, MDB_txn *transaction,
@@ -92,7 +93,7 @@ enum storage_status map_store_read_row(const struct map_store *store, MDB_txn *t
                                        struct storage_error *error)
 {
     MDB_val key = row_key(kind);
-    const int result = mdb_get(transaction, store->meta, &key, record);
+    const int result = stamped_get(transaction, store->meta, &key, record);
     if (result == MDB_NOTFOUND) {
         *record = (MDB_val){0};
         *row = (struct map_row){0};
@@ -223,7 +224,7 @@ static enum storage_status map_store_prepare(struct map_store *store, uint64_t h
         mdb_txn_abort(transaction);
         return result == 0 ? status : storage_fail_lmdb(error, result, store->directory, "opening the map");
     }
-    result = mdb_txn_commit(transaction);
+    result = copied_pages_commit(&(struct copied_pages){.transaction = transaction});
     return result == 0 ? STORAGE_OK : storage_fail_lmdb(error, result, store->directory, "creating the map");
 }
 
@@ -389,6 +390,9 @@ enum storage_status map_store_open(const struct map_store_options *options, stru
         status = lmdb_environment_open(&environment, &opened->environment, error);
     }
     if (status == STORAGE_OK) {
+        status = page_stamps_open(opened->environment, opened->directory, &opened->stamps, error);
+    }
+    if (status == STORAGE_OK) {
         status = space_reserve_open(&opened->space, opened->environment, opened->directory,
                                     options->reserve_bytes, options->reserve_starts_small, error);
     }
@@ -441,11 +445,12 @@ void map_store_close(struct map_store *store)
     }
     assert(atomic_load(&store->snapshots_count) == 0);
     page_owners_unref(store->owners);
-    free(store->checked_pages);
+    free(store->copied.checked);
     plain_copies_release(&store->checks.copies, 0);
     codec_deinit(&store->codec);
     end_reading(store);
     end_transaction(&store->next);
+    page_stamps_close(store->stamps);
     mdb_env_close(store->environment);
     free(store->directory);
     free(store);

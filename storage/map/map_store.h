@@ -25,6 +25,7 @@
 #define MAP_STORE_H
 
 #include "compressor.h"
+#include "copied_pages.h"
 #include "copy_front.h"
 #include "dirty_pages.h"
 #include "lmdb_cursor.h"
@@ -36,6 +37,7 @@
 #include "outdated_rows.h"
 #include "page_checks.h"
 #include "page_owners.h"
+#include "page_stamps.h"
 #include "scrub_progress.h"
 #include "space_reserve.h"
 #include "stored_bytes.h"
@@ -121,6 +123,7 @@ struct map_store_prefetched {
 
 struct map_store {
     MDB_env *environment;
+    struct page_stamps *stamps;
     char *directory;
     MDB_dbi tables; /* the table of all others */
     MDB_dbi meta;
@@ -151,7 +154,7 @@ struct map_store {
 
     /* For the thread that writes. */
     struct page_owners *owners;     /* see map_structure.h */
-    uint8_t *checked_pages;         /* in a checkpoint: see write_guard.h */
+    struct copied_pages copied;     /* in a checkpoint */
     struct map_store_reading next;  /* after a checkpoint, until map_store_renew() takes it */
     const struct copy_front *front; /* NULL: it is not the copy of a compaction */
     struct compressor_options compression;

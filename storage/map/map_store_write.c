@@ -16,6 +16,7 @@
 #include "node_checkpoint.h"
 #include "page_tail.h"
 #include "read_ahead.h"
+#include "stamped_reads.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
 #include "storage_lmdb_error.h"
@@ -275,7 +276,7 @@ static int checkpoint_write_part(struct checkpoint_writer *writer, const struct 
         writer->stored->parts[writer->number] = 0;
         writer->compressor->saved.of_parts[writer->number] = 0;
         for (size_t i = 0; i < 3 && result == 0; i++) {
-            result = mdb_drop(writer->transaction, tables[i], 0);
+            result = copied_pages_drop(&writer->store->copied, tables[i]);
         }
     }
     for (enum map_table i = MAP_TABLE_DATA; i < MAP_TABLE_NODES && !table->cleared && result == 0; i++) {
@@ -302,6 +303,7 @@ static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
         .page_bytes = writer->store->page_bytes,
         .compressor = writer->compressor,
         .dirty = &writer->store->dirty,
+        .copied = &writer->store->copied,
         .scrub = &writer->store->scrub,
         .changed = writer->changed,
     };
@@ -330,6 +332,8 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
     compressor_init(&compressor, store->compression, changes->meta->rules_version, store->page_bytes);
     int result = saved_pages_get(transaction, store->meta, &compressor.saved);
     store->dirty.bytes = store->dirty.earlier_bytes = 0;
+    store->copied.transaction = transaction;
+    store->copied.owners = store->owners;
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         struct checkpoint_writer writer = first;
         writer.part = &store->parts[i];
@@ -443,7 +447,7 @@ static int map_store_commit_unchanged(struct map_store *store)
     if (result != 0) {
         return result;
     }
-    result = mdb_get(transaction, store->meta, &key, &value);
+    result = stamped_get(transaction, store->meta, &key, &value);
     if (result == 0) {
         uint8_t *copy = allocate(value.mv_size);
         memcpy(copy, value.mv_data, value.mv_size);
@@ -455,7 +459,7 @@ static int map_store_commit_unchanged(struct map_store *store)
         mdb_txn_abort(transaction);
         return result;
     }
-    return mdb_txn_commit(transaction);
+    return copied_pages_commit(&(struct copied_pages){.transaction = transaction});
 }
 
 /* Lets the next checkpoint use the pages that the last one has freed. LMDB reuses freed pages only in the
@@ -535,7 +539,7 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
         result = checkpoint_write_all(store, transaction, changes, &changed, &stored);
         lmdb_insides_end_transaction(transaction);
         if (result == 0) {
-            result = mdb_txn_commit(transaction);
+            result = copied_pages_commit(&store->copied);
         } else {
             mdb_txn_abort(transaction);
         }
@@ -552,7 +556,7 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
         if (status != STORAGE_OK && status != STORAGE_FULL) {
             return status;
         }
-        result = map_structure_check_copied(store, changes->tables);
+        result = map_structure_follow_checkpoint(store);
     }
     if (result == 0) {
         /* If this fails, map_store_renew() tries again, and reports it. */

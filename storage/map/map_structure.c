@@ -180,8 +180,8 @@ static int find_owners(struct map_store *store, bool reads_all)
     int result = MDB_SUCCESS;
 
     store->owners = NULL;
-    free(store->checked_pages);
-    store->checked_pages = NULL;
+    free(store->copied.checked);
+    store->copied = (struct copied_pages){0};
     if (!map_structure_is_partial(store)) {
         result = page_owners_find(store->environment, reads_all ? NULL : before, &store->owners);
         result = result != 0 ? result
@@ -224,41 +224,14 @@ int map_structure_open_guard(struct map_store *store, enum map_table table, unsi
     }
     const int result = map_structure_open_tree(store, table, part, &guard->tree);
 
-    if (store->checked_pages == NULL) {
-        store->checked_pages = allocate_zeroed(guard->tree.pages_count / 8 + 1, 1);
+    if (store->copied.checked == NULL) {
+        store->copied.checked = allocate_zeroed(guard->tree.pages_count / 8 + 1, 1);
     }
-    guard->checked = store->checked_pages;
+    guard->checked = store->copied.checked;
     return result;
 }
 
-static bool was_dropped(const void *context, const char *table)
+int map_structure_follow_checkpoint(struct map_store *store)
 {
-    const struct write_buffer *const *tables = context;
-    const char *dot = strchr(table, '.');
-    const bool is_shared = strcmp(table, "nodes") == 0;
-    const unsigned long part = dot == NULL ? 0 : strtoul(dot + 1, NULL, 10);
-
-    for (unsigned long i = part; i < MAP_DATABASES && (is_shared || i == part); i++) {
-        if (tables[i] != NULL && tables[i]->cleared) {
-            return true;
-        }
-    }
-    return false;
-}
-
-int map_structure_check_copied(struct map_store *store, const struct write_buffer *const *tables)
-{
-    struct page_owners *before = page_owners_ref(store->owners);
-    uint8_t *checked = store->checked_pages;
-
-    store->checked_pages = NULL;
-    int result = find_owners(store, false);
-
-    if (result == 0 && before != NULL) {
-        result =
-            page_owners_check_replaced(before, store->owners, checked, was_dropped, (const void *)tables);
-    }
-    page_owners_unref(before);
-    free(checked);
-    return result;
+    return find_owners(store, false);
 }

@@ -24,6 +24,9 @@ int map_structure_follow(struct map_store *store);
 /* The same before a checkpoint of these tables. It leaves most branches to the guards. */
 int map_structure_prepare(struct map_store *store, const struct write_buffer *const *tables);
 
+/* The same after it. */
+int map_structure_follow_checkpoint(struct map_store *store);
+
 /* A table as store->owners know it. */
 int map_structure_open_tree(const struct map_store *store, enum map_table table, unsigned part,
                             struct lmdb_tree *tree);
@@ -35,9 +38,6 @@ int map_structure_open_outdated(const struct map_store *store, MDB_txn *transact
 /* For a checkpoint that follows map_structure_prepare(). */
 int map_structure_open_guard(struct map_store *store, enum map_table table, unsigned part,
                              struct write_guard *guard);
-
-/* After a checkpoint of these tables: checks the leaves from which it has copied. */
-int map_structure_check_copied(struct map_store *store, const struct write_buffer *const *tables);
 
 /* Stores how many keys expire. Otherwise only LMDB would know that, without a checksum. */
 int map_structure_put_count(const struct map_store *store, MDB_txn *transaction, uint64_t applied_index);

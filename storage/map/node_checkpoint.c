@@ -9,6 +9,7 @@
 #include "minimum.h"
 #include "page_fill.h"
 #include "page_tail.h"
+#include "stamped_reads.h"
 #include "storage_bytes.h"
 
 #include <assert.h>
@@ -150,7 +151,7 @@ static int find_last_of_part(MDB_cursor *cursor, uint8_t part, MDB_val *key)
     int result =
         part == MAP_DATABASES - 1 ? MDB_NOTFOUND : node_store_seek(cursor, next_part.bytes, key, &value);
     if (result == 0 || result == MDB_NOTFOUND) {
-        result = mdb_cursor_get(cursor, key, &value, result == 0 ? MDB_PREV : MDB_LAST);
+        result = stamped_cursor_get(cursor, key, &value, result == 0 ? MDB_PREV : MDB_LAST);
     }
     const bool is_sound =
         result == 0 && key->mv_size == MAP_NODE_KEY_BYTES && *(const uint8_t *)key->mv_data == part;
@@ -196,8 +197,8 @@ static int clear_parts(const struct node_checkpoint *checkpoint)
     mdb_cursor_close(cursor);
     if (result == 0 && !others) { /* this is faster than to sweep */
         checkpoint->compressor->saved.of_nodes = 0;
-        result = mdb_drop(checkpoint->transaction, checkpoint->store->nodes, 0);
-        result = result != 0 ? result : mdb_drop(checkpoint->transaction, checkpoint->store->dead, 0);
+        result = copied_pages_drop(checkpoint->copied, checkpoint->store->nodes);
+        result = result != 0 ? result : copied_pages_drop(checkpoint->copied, checkpoint->store->dead);
     }
     return result;
 }
@@ -416,7 +417,7 @@ static int sweep(struct node_checkpoint *checkpoint, struct node_work work)
     for (uint64_t i = 0; i < work.sweep_trees && work.sweep_nodes > 0 && result == 0; i++) {
         struct dead_trees trees;
         MDB_val key, value;
-        result = mdb_cursor_get(dead, &key, &value, MDB_FIRST);
+        result = stamped_cursor_get(dead, &key, &value, MDB_FIRST);
         result = result != 0 ? result : write_guard_check_cursor(&checkpoint->dead_guard, dead);
         result = result != 0 ? result : node_store_decode_dead(&key, &value, &trees);
         result = result != 0 ? result : check_edge(&checkpoint->guard.tree, &trees.first);

@@ -6,6 +6,7 @@
 #define NODE_CHECKPOINT_H
 
 #include "compressor.h"
+#include "copied_pages.h"
 #include "copy_front.h"
 #include "dirty_pages.h"
 #include "node_store.h"
@@ -23,6 +24,7 @@ struct node_checkpoint {
     struct write_guard guard, dead_guard; /* of the tables `nodes` and `dead` */
     struct compressor *compressor;
     struct dirty_pages *dirty;
+    struct copied_pages *copied;
     const struct scrub_progress *scrub;
     struct scrub_sum *changed; /* of what the scrub has gone by */
 };

@@ -35,7 +35,7 @@ int outdated_checkpoint_clear(struct outdated_checkpoint *outdated)
 {
     const int result = open_table(outdated, 0);
 
-    return result == 0              ? mdb_drop(outdated->transaction, outdated->table, 0)
+    return result == 0              ? copied_pages_drop(&outdated->store->copied, outdated->table)
            : result == MDB_NOTFOUND ? MDB_SUCCESS
                                     : result;
 }

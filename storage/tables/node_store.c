@@ -1,6 +1,7 @@
 /* node_store.c: see node_store.h. Checkpoints are in node_checkpoint.c. */
 #include "node_store.h"
 
+#include "stamped_reads.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
 
@@ -35,7 +36,7 @@ static int check_key(int result, const MDB_val *key)
 int node_store_seek(MDB_cursor *cursor, const uint8_t *from, MDB_val *key, MDB_val *value)
 {
     *key = node_store_borrow(from);
-    const int result = check_key(mdb_cursor_get(cursor, key, value, MDB_SET_RANGE), key);
+    const int result = check_key(stamped_cursor_get(cursor, key, value, MDB_SET_RANGE), key);
     /* Whoever seeks again and again must get ahead. */
     return result == 0 && memcmp(key->mv_data, from, MAP_NODE_KEY_BYTES) < 0 ? MDB_CORRUPTED : result;
 }
@@ -86,7 +87,7 @@ static int get_dead(const struct node_store *store, MDB_txn *transaction, const 
                     struct dead_trees *trees)
 {
     MDB_val key = {MAP_TREE_KEY_BYTES, (void *)(uintptr_t)node_key}, value;
-    const int result = mdb_get(transaction, store->dead, &key, &value);
+    const int result = stamped_get(transaction, store->dead, &key, &value);
     return result != 0 ? result : node_store_decode_dead(&key, &value, trees);
 }
 

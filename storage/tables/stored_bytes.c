@@ -6,6 +6,7 @@
 #include "stored_bytes.h"
 
 #include "map_node_record.h"
+#include "stamped_reads.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
 
@@ -50,7 +51,7 @@ static bool read_record(MDB_txn *transaction, MDB_dbi meta_table, uint64_t appli
     struct storage_error error;
     const uint8_t *body = NULL;
     size_t size = 0;
-    if (mdb_get(transaction, meta_table, &key, &record) != 0 ||
+    if (stamped_get(transaction, meta_table, &key, &record) != 0 ||
         storage_record_open(record.mv_data, record.mv_size, "", STORED_BYTES_RECORD, RECORD_FORM, &body,
                             &size, &error) != STORAGE_OK ||
         size < 8 || size % 8 != 0 || size > 8 + sizeof count->parts ||
@@ -116,9 +117,9 @@ static int seek(MDB_cursor *cursor, struct stored_count *count, MDB_val *key, MD
 {
     *key = (MDB_val){count->position_size, count->position};
     const int result =
-        mdb_cursor_get(cursor, key, value, count->position_size == 0 ? MDB_FIRST : MDB_SET_RANGE);
+        stamped_cursor_get(cursor, key, value, count->position_size == 0 ? MDB_FIRST : MDB_SET_RANGE);
     return result == 0 && is_counted(count, count->part, key->mv_data, key->mv_size)
-               ? mdb_cursor_get(cursor, key, value, MDB_NEXT)
+               ? stamped_cursor_get(cursor, key, value, MDB_NEXT)
                : result;
 }
 
@@ -127,7 +128,7 @@ static int count_keys(MDB_cursor *cursor, struct stored_count *count, size_t pag
 {
     MDB_val key, value;
     int result = seek(cursor, count, &key, &value);
-    for (; result == 0 && *left > 0; result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) {
+    for (; result == 0 && *left > 0; result = stamped_cursor_get(cursor, &key, &value, MDB_NEXT)) {
         struct map_record record;
         if (!map_name_is_one(key.mv_data, key.mv_size)) {
             return MDB_CORRUPTED;

@@ -354,6 +354,20 @@ static void follow_verdict(struct replica *replica)
     }
 }
 
+static void check_before_serving(struct replica *replica, const char *met)
+{
+    scrub_check_map(replica, met, NULL);
+    replica->scrub->suspects_old_data = true;
+    step_aside(replica);
+}
+
+static void maybe_check_without_stamps(struct replica *replica)
+{
+    if (map_has_lost_stamps(replica->map)) {
+        check_before_serving(replica, "the stamps of the data file's pages are missing or damaged");
+    }
+}
+
 void repair_on_map_replaced(struct replica *replica)
 {
     struct repair *repair = replica->repair;
@@ -371,6 +385,7 @@ void repair_on_map_replaced(struct replica *replica)
                               .ends_doubt = repair->ends_doubt};
     replica->differs = replica->lacks_map = replica->has_lost_checkpoint = false;
     replica->is_aside = replica->serves_sound_keys = false;
+    maybe_check_without_stamps(replica);
 }
 
 /* ---- what work meets ---- */
@@ -437,18 +452,19 @@ void repair_start(struct replica *replica, bool is_in_doubt)
         step_aside(replica);
         stop_applying(replica);
     } else if (replica->options.map_note != MAP_NOTE_USABLE) {
-        scrub_check_map(replica, met, NULL);
-        replica->scrub->suspects_old_data = true;
+        check_before_serving(replica, met);
         /* A damaged key would hide the wrong sum from this check. */
         if (replica->options.map_note == MAP_NOTE_OUTDATED) {
             scrub_note_damage(replica, &replica->scrub->map, SCRUB_WHOLE,
                               "its data file gave old values before this node started");
         }
-        step_aside(replica);
     } else if (replica->options.suspected_part == STORAGE_PART_MAP) {
         scrub_check_map(replica, met, NULL);
     } else if (replica->options.suspected_part == STORAGE_PART_LOG) {
         scrub_check_log(replica, met, 0);
+    }
+    if (!replica->is_aside) {
+        maybe_check_without_stamps(replica);
     }
 }
 
