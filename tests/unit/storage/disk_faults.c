@@ -72,6 +72,27 @@ void disk_faults_damage(const char *path, uint64_t *random)
     (void)close(file);
 }
 
+void disk_faults_keep_old_page(const char *path, const char *older, uint64_t *random)
+{
+    uint8_t page[PAGE] = {0}, old[PAGE];
+    const int file = open(path, O_RDWR | O_CLOEXEC), old_file = open(older, O_RDONLY | O_CLOEXEC);
+    const bool takes_any = testing_random_below(random, 4) == 0;
+    bool is_found = false;
+    off_t at = 0;
+
+    for (int i = 0; i < TRIES_MAX && !is_found; i++) {
+        at = pick_used_page(file, page, random);
+        memset(old, 0, PAGE);
+        assert_true(pread(old_file, old, PAGE, at) >= 0);
+        is_found = memcmp(page, old, PAGE) != 0 &&
+                   (takes_any || (storage_get_u64(old) == (uint64_t)at / PAGE && old[10] == page[10]));
+    }
+    (void)fprintf(stderr, "%s: page %lld with flags %u is old\n", path, (long long)at / PAGE, page[10]);
+    assert_true(is_found && pwrite(file, old, PAGE, at) == PAGE);
+    (void)close(old_file);
+    (void)close(file);
+}
+
 static enum storage_status copy_file(void *folder, const char *path, const char *name,
                                      struct storage_error *error)
 {

@@ -11,6 +11,10 @@ enum fault_outcome { FAULT_FOUND = 6, FAULT_HARMLESS = 20, FAULT_WRONG }; /* the
  * of the pages' structure, which no checksum covers. */
 void disk_faults_damage(const char *path, uint64_t *random);
 
+/* One page that differs in `older`, an earlier copy of the file, gets that content again. Mostly it is a page
+ * whose head looks right. */
+void disk_faults_keep_old_page(const char *path, const char *older, uint64_t *random);
+
 /* The files of a folder. */
 void disk_faults_copy(const char *from, const char *to);
 

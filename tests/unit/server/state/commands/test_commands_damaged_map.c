@@ -2,6 +2,7 @@
  * meets the damage. Also after a checkpoint has written over the damaged pages. */
 #include "commands_testing.h"
 #include "disk_faults.h"
+#include "map_compaction.h"
 #include "map_internal.h"
 #include "map_pace.h"
 #include "map_scrub.h"
@@ -21,9 +22,11 @@ enum { KEYS = 400, ITEMS = 150, ANSWERS_MAX = 4096, DATABASES = 2, FAULTS = 240 
 struct scene {
     struct commands_testing *testing;
     char *sound, *copy, *file;
-    uint64_t answers[ANSWERS_MAX], index, start_ms;
+    char *older, *older_file; /* the map before its last checkpoints */
+    uint64_t answers[ANSWERS_MAX], index, applied_index, start_ms;
     size_t next;
-    int long_keys; /* they make the trees of LMDB deep */
+    int long_keys;   /* they make the trees of LMDB deep */
+    int more_rounds; /* of writes and checkpoints */
     bool is_learning, sends;
 };
 
@@ -236,11 +239,17 @@ static void begin_scene(struct scene *scene, struct commands_testing *testing)
     scene->copy = temp_directory_join(testing->directory, "copy");
     scene->file = temp_directory_join(scene->copy, "data.mdb");
     testing->may_change_unnoticed = true;
-    for (int step = 1; step < 15; step += 10) {
-        write_some(scene, step);
+    scene->older = temp_directory_join(testing->directory, "older");
+    scene->older_file = temp_directory_join(scene->older, "data.mdb");
+    for (int round = 0; round < 2 + scene->more_rounds; round++) {
+        if (round == scene->more_rounds) {
+            disk_faults_copy(scene->sound, scene->older);
+        }
+        write_some(scene, round == 0 ? 1 : 10 + round);
         testing_checkpoint(testing->map);
     }
     scene->index = testing->index;
+    scene->applied_index = map_get_meta(testing->map)->applied_index;
     close_map(scene);
     disk_faults_copy(scene->sound, scene->copy);
     assert_true(open_copy(scene));
@@ -255,6 +264,8 @@ static void end_scene(struct scene *scene)
     free(scene->sound);
     free(scene->copy);
     free(scene->file);
+    free(scene->older);
+    free(scene->older_file);
 }
 
 COMMANDS_TEST(no_fault_of_the_data_file_gives_a_wrong_answer)
@@ -320,36 +331,99 @@ static bool scrub_finds_damage(struct map *map)
 }
 
 /* At its worst, the old content is that of the same leaf. So a leaf takes that of one with the same first
- * key. */
-static enum fault_outcome look_at_old_page(void *context, uint64_t seed)
+ * key, from this word on. */
+static void take_older_leaf(const struct scene *scene, size_t word, uint64_t *random)
 {
     enum { PAGE = 4096, PAGES_MAX = 512 };
     static uint16_t pages[PAGES_MAX][PAGE / 2];
-    struct scene *scene = context;
-
-    disk_faults_copy(scene->sound, scene->copy);
     const int file = open(scene->file, O_RDWR | O_CLOEXEC);
+
     assert_true(read(file, pages, sizeof pages) > 0);
     for (int tries = 0; tries < 1000000; tries++) {
-        const uint64_t to = testing_random_below(&seed, PAGES_MAX),
-                       from = testing_random_below(&seed, PAGES_MAX);
+        const uint64_t to = testing_random_below(random, PAGES_MAX),
+                       from = testing_random_below(random, PAGES_MAX);
 
         if (from < to && pages[to][5] == 2 && pages[from][5] == 2 &&
             memcmp(&pages[to][pages[to][8] / 2 + 3], &pages[from][pages[from][8] / 2 + 3], 10) == 0) {
-            assert_int_equal(pwrite(file, &pages[from][4], PAGE - 8, (off_t)to * PAGE + 8), PAGE - 8);
+            assert_int_equal(pwrite(file, &pages[from][word], PAGE - 2 * word, (off_t)(to * PAGE + 2 * word)),
+                             PAGE - 2 * word);
             break;
         }
     }
+    (void)close(file);
+}
+
+enum { STAMP_WORD = 4 };
+
+static enum fault_outcome look_at_page_with_right_stamp(void *context, uint64_t seed)
+{
+    struct scene *scene = context;
+
+    disk_faults_copy(scene->sound, scene->copy);
+    take_older_leaf(scene, STAMP_WORD + 1, &seed);
     return !open_copy(scene) || scrub_finds_damage(scene->testing->map) ? FAULT_FOUND
            : play(scene) == FAULT_HARMLESS                              ? FAULT_HARMLESS
                                                                         : FAULT_WRONG;
 }
 
-COMMANDS_TEST(the_scrub_finds_a_page_that_has_kept_its_older_content)
+COMMANDS_TEST(the_scrub_finds_an_old_page_that_no_stamp_shows)
 {
     static struct scene scene;
 
     begin_scene(&scene, *state);
-    disk_faults_try_all(look_at_old_page, &scene, FAULTS / 4);
+    disk_faults_try_all(look_at_page_with_right_stamp, &scene, FAULTS / 4);
+    end_scene(&scene);
+}
+
+/* False: it has met damage. */
+static bool try_compaction(struct map *map)
+{
+    struct map_compaction *compaction = map_compaction_create(map);
+    struct map_compaction_progress progress = {0};
+    struct storage_error error = {{0}};
+    enum storage_status status = STORAGE_OK;
+
+    while (status == STORAGE_OK && !progress.is_whole) {
+        status = map_compaction_step(compaction, 20000, &progress, &error);
+    }
+    if (status != STORAGE_CORRUPT) {
+        assert_ok(status, error);
+        assert_int_equal(map_compaction_switch(compaction), MAP_COMPACTION_SWITCHED);
+    }
+    assert_ok(map_compaction_end(compaction, &error), error);
+    map_compaction_destroy(compaction);
+    return status == STORAGE_OK;
+}
+
+/* The old pages come back after a restart, or while the map is open, as when the page cache drops the good
+ * ones. An old head shows an earlier checkpoint, for which a node has its log. */
+static enum fault_outcome look_at_old_pages(void *context, uint64_t seed)
+{
+    struct scene *scene = context;
+    const bool is_running = seed % 2 == 0, compacts = seed % 5 < 2;
+
+    scene->sends = seed % 3 == 0;
+    disk_faults_copy(scene->sound, scene->copy);
+    assert_true(!is_running || open_copy(scene));
+    for (int count = seed % 7 == 0 ? 4 : 1; count > 0; count--) {
+        if (testing_random_below(&seed, 3) == 0) {
+            take_older_leaf(scene, STAMP_WORD, &seed);
+        } else {
+            disk_faults_keep_old_page(scene->file, scene->older_file, &seed);
+        }
+    }
+    return (is_running || open_copy(scene)) &&
+                   map_get_meta(scene->testing->map)->applied_index == scene->applied_index &&
+                   (!compacts || try_compaction(scene->testing->map))
+               ? play(scene)
+               : FAULT_FOUND;
+}
+
+COMMANDS_TEST(no_page_that_has_kept_its_older_content_gives_a_wrong_answer)
+{
+    static struct scene scene = {.more_rounds = 4, .long_keys = KEYS / 4};
+
+    begin_scene(&scene, *state);
+    disk_faults_try_all(look_at_old_pages, &scene, disk_faults_count(FAULTS) / 2);
     end_scene(&scene);
 }
