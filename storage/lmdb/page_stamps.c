@@ -48,7 +48,7 @@ struct page_stamps {
     uint16_t last_stamp;
     int files[HEADS]; /* -1: the disk had no room for it */
     uint64_t allocated_bytes;
-    bool syncs;
+    bool is_live; /* its commits sync; otherwise it is being loaded */
     atomic_bool are_lost;
 };
 
@@ -165,7 +165,9 @@ static int save(struct page_stamps *stamps, const struct meta_page *head)
     const int file = stamps->files[side];
     int reason = file < 0 ? ENOSPC : 0;
 
-    allocate_ahead(stamps);
+    if (stamps->is_live) {
+        allocate_ahead(stamps);
+    }
     for (uint32_t first = 0, end = 0; first < count && reason == 0; first = ++end) {
         while (end < count && !stamps->blocks[end].is_saved[side]) {
             end++;
@@ -173,7 +175,7 @@ static int save(struct page_stamps *stamps, const struct meta_page *head)
         reason = storage_write_all(file, get_bytes(stamps, first), (size_t)(end - first) * BLOCK_BYTES,
                                    (uint64_t)first * BLOCK_BYTES);
     }
-    reason = reason == 0 && stamps->syncs && fdatasync(file) != 0 ? errno : reason;
+    reason = reason == 0 && stamps->is_live && fdatasync(file) != 0 ? errno : reason;
     for (uint32_t i = 0; i < count && reason == 0; i++) {
         stamps->blocks[i].is_saved[side] = true;
     }
@@ -182,9 +184,7 @@ static int save(struct page_stamps *stamps, const struct meta_page *head)
 
 int page_stamps_sync(struct page_stamps *stamps)
 {
-    const int file = stamps->files[stamps->transaction % HEADS];
-
-    return file < 0 ? ENOSPC : fdatasync(file) == 0 ? MDB_SUCCESS : errno;
+    return fdatasync(stamps->files[stamps->transaction % HEADS]) == 0 ? MDB_SUCCESS : errno;
 }
 
 /* A table that cannot be read is lost like a wrong one. */
@@ -280,7 +280,7 @@ static ssize_t write_head(struct page_stamps *stamps, int file, const void *byte
         const int reason = checksum == 0 ? ENOMEM : save(stamps, &both.head);
 
         /* Deletions must go on with a full disk. If no later commit finds room, a start finds the table lost. */
-        if (reason != 0 && !means_full(reason)) {
+        if (reason != 0 && !(stamps->is_live && means_full(reason))) {
             errno = reason;
             return -1;
         }
@@ -386,7 +386,7 @@ enum storage_status page_stamps_open(MDB_env *environment, const char *directory
         .lmdb = lmdb,
         .file = {.file = lmdb.mapping, .page_bytes = lmdb_environment_page_bytes(environment)},
         .files = {-1, -1},
-        .syncs = (flags & MDB_NOSYNC) == 0,
+        .is_live = (flags & MDB_NOSYNC) == 0,
     };
     /* Otherwise a checkpoint that is repeated after a crash would repeat its stamps. */
     if (getrandom(&opened->last_stamp, sizeof opened->last_stamp, 0) != (ssize_t)sizeof opened->last_stamp) {

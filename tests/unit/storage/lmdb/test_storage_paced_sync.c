@@ -18,7 +18,7 @@ enum { KEYS = 3000, VALUE_BYTES = 4000, SLICES_MAX = 128 };
 static struct {
     uint32_t count;
     uint32_t syncs;
-    off_t end;
+    off_t end, first_end; /* of the last sync, and of the first */
     int fails_at; /* this one, from 1 on; 0: none */
     int error;
     bool cannot;       /* there are none on this system */
@@ -49,6 +49,7 @@ int sync_file_range(int file, off_t offset, off_t size, unsigned flags)
         }
     }
     slices.end = offset + size;
+    slices.first_end = slices.syncs == 1 ? slices.end : slices.first_end;
     slices.count++;
     if ((int)slices.count == slices.fails_at) {
         errno = slices.error;
@@ -97,7 +98,7 @@ TEST_IN_DIRECTORY(a_large_checkpoint_is_written_in_slices_with_pauses)
     struct map_checkpoint *checkpoint = fill_and_freeze(map, KEYS);
     struct storage_error error = {{0}};
     assert_ok(map_checkpoint_write(checkpoint, &error), error);
-    assert_true(slices.end >= (off_t)KEYS * VALUE_BYTES);
+    assert_true(slices.first_end >= (off_t)KEYS * VALUE_BYTES);
     assert_true(slices.count >= KEYS * VALUE_BYTES / (1024 * 1024));
     assert_true(map_checkpoint_paused_ms(checkpoint) >= slices.count); /* at least as long as the disk took */
     map_checkpoint_finish(map, checkpoint);

@@ -5,6 +5,7 @@
 #include "lmdb_insides.h"
 #include "map_compaction.h"
 #include "map_internal.h"
+#include "map_pace.h"
 #include "map_scrub.h"
 #include "storage_snapshots.h"
 
