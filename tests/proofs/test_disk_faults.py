@@ -1,9 +1,12 @@
 """Random faults in the files of real servers. No reply is wrong, and the cluster is whole again without an operator."""
 
 import collections
+import itertools
 import os
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
+
+import pytest
 
 from control_groups import Limits
 from data_damage import flip
@@ -11,16 +14,17 @@ from disk_faults import try_one_fault
 from kvd_cluster import Cluster, rounds, standalone, wait_until
 
 
-def outcome_of(seed):
+def outcome_of(seed, keeps_old):
     try:
-        return try_one_fault(seed)
+        return try_one_fault(seed, keeps_old)
     except Exception as error:
         return "failed", f"seed {seed}: {error!r:.300}"
 
 
-def test_300_faults():
+@pytest.mark.parametrize(("count", "keeps_old"), [(300, False), (100, True)], ids=["damaged bytes", "old pages"])
+def test_random_faults(count, keeps_old):
     with ProcessPoolExecutor(3 * os.cpu_count()) as pool:
-        outcomes = collections.Counter(pool.map(outcome_of, range(rounds(300))))
+        outcomes = collections.Counter(pool.map(outcome_of, range(rounds(count)), itertools.repeat(keeps_old)))
     print("repair, and what the node's own client noticed:", *outcomes.items(), sep="\n")
     assert all(how != "failed" for how, _ in outcomes)
 

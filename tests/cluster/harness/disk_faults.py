@@ -47,6 +47,31 @@ def damage(path, kind, random):
             file.write({"bit": page, "zeros": bytes(PAGE), "misplaced": content[other:other + PAGE]}[kind])
 
 
+def write_over_old_copies(cluster, node):
+    """Changes keys and changes them back. Returns what the node's data file held while they differed."""
+    with standalone(cluster.wait_for_leader()) as client:
+        values = client.pipeline([("GET", f"key:{i}") for i in range(KEYS)])
+        for changed in (True,) * 6 + (False,) * 3:
+            client.pipeline([write for i, value in enumerate(values) for write in (
+                ("SET", f"key:{i}", b"x" * len(value) if changed else value, "KEEPTTL"), ("HSET", "hash", i, "hx"[changed] * 30))])
+            cluster.wait_until_equal()
+            assert node.command("SAVE") == "OK"
+            if changed:
+                older = Path(node.directory, "map-1", "data.mdb").read_bytes()
+    return older
+
+
+def keep_old_pages(path, older, random):
+    """Pages get their older content again. They are leaves or large values, as they were then."""
+    content = path.read_bytes()
+    places = [at for at in range(0, len(older), PAGE) if content[at:at + PAGE] != older[at:at + PAGE]
+              and content[at:at + 8] == older[at:at + 8] and content[at + 10] == older[at + 10] and content[at + 10] in (2, 4)]
+    with path.open("r+b") as file:
+        for at in random.sample(places, random.choice([1, 1, 3])):
+            file.seek(at)
+            file.write(older[at:at + PAGE])
+
+
 def is_whole(cluster):
     assert len(cluster.running) == len(cluster.nodes), "a node has ended"
     statuses = [node.status() or {} for node in cluster.nodes]
@@ -66,20 +91,27 @@ def wait_until_scrubbed_and_whole(cluster, node):
     wait_until(is_done, 60, "a whole cluster", interval=0.1)
 
 
-def try_one_fault(seed):
-    """Returns how the node was repaired, and what its client has noticed."""
+def try_one_fault(seed, keeps_old=False):
+    """Returns how the node was repaired, and what its client has noticed. A node that runs sees old pages as it does
+    when the page cache has dropped the good ones."""
     random = Random(seed)
     files, kind = random.choice(["map-1/data.mdb", "map-1/data.mdb", "log/data.mdb", "log/journal-*"]), random.choice(["bit", "bit", "zeros", "misplaced", "cut"])
+    files, kind = ("map-1/data.mdb", "old pages") if keeps_old else (files, kind)
     leads, runs = random.random() < 0.5, random.random() < 0.5
     print(f"{kind} in {files}; leads: {leads}; runs: {runs}")
-    with Cluster(3, SETTINGS, plain=True) as cluster:
+    with Cluster(3, {**SETTINGS, **({"scrub-pause": "3s"} if keeps_old else {})}, plain=True) as cluster:
         right = fill_with_all_types(cluster)
         node = cluster.wait_for_leader() if leads else cluster.followers()[0]
         other = next(other for other in cluster.nodes if other is not node)
+        older = write_over_old_copies(cluster, node) if keeps_old else None
         cluster.wait_until_equal()
         if not runs:
             node.kill9()
-        damage(random.choice(sorted(Path(node.directory).glob(files))), kind, random)
+        path = random.choice(sorted(Path(node.directory).glob(files)))
+        if keeps_old:
+            keep_old_pages(path, older, random)
+        else:
+            damage(path, kind, random)
         if not runs:
             node.start()
             wait_until(node.status, 60, "the node to answer")

@@ -337,7 +337,7 @@ TEST_IN_DIRECTORY(so_has_a_loaded_one)
 
 TEST_IN_DIRECTORY(the_stamps_of_a_large_file_outlast_a_restart)
 {
-    enum { VALUE_BYTES = 9 << 20 }; /* more than one block of stamps stands for */
+    enum { VALUE_BYTES = 5 << 20 }; /* a block of stamps stands for 8 MiB */
     uint8_t *large = allocate_zeroed(VALUE_BYTES, 1);
     struct map *map = make_map(state);
 

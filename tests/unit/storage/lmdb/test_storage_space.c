@@ -593,7 +593,7 @@ TEST_IN_DIRECTORY(dead_trees_make_room_in_a_map_whose_disk_stays_full)
         char key[16];
         snprintf(key, sizeof key, "%d", (int)c);
         char *path = temp_directory_join(*state, key);
-        disk_reset(16 * MIB);
+        disk_reset(16 * MIB + 16 * MIB / 1024); /* the second is for the stamps */
         struct map *map = open_map(path, 2 * MIB);
         int trees = 0;
         while (!map_is_low(map)) {
