@@ -1,7 +1,6 @@
 /* lmdb_insides.c: see lmdb_insides.h. */
 #include "lmdb_insides.h"
 
-#include "lmdb_environment.h"
 #include "storage_bytes.h"
 
 #include <assert.h>
@@ -56,7 +55,8 @@ struct lmdb_freed lmdb_insides_get_freed(MDB_txn *transaction)
 
 /* MDB_env. */
 struct environment_insides {
-    int file, lock_file, synced_file, numbers[8];
+    int file, lock_file, synced_file;
+    unsigned flags, page_bytes, numbers[6];
     const char *path;
     const uint8_t *mapping;
     const void *pointers[6];
@@ -67,14 +67,14 @@ struct lmdb_files lmdb_insides_get_files(MDB_env *environment)
 {
     const struct environment_insides *insides = (const struct environment_insides *)environment;
 
-    return (struct lmdb_files){insides->file, insides->synced_file, insides->mapping};
+    return (struct lmdb_files){insides->file, insides->synced_file, insides->mapping, insides->page_bytes};
 }
 
 /* mdb_env_set_mapsize() would map the file anew, under its readers. */
 void lmdb_insides_limit_file(MDB_env *environment, uint64_t bytes)
 {
     struct environment_insides *insides = (struct environment_insides *)environment;
-    const size_t page_bytes = lmdb_environment_page_bytes(environment);
+    const size_t page_bytes = insides->page_bytes;
     MDB_envinfo information = {0};
 
     (void)mdb_env_info(environment, &information);
@@ -152,8 +152,8 @@ bool lmdb_insides_free_spare_pages(MDB_env *environment, MDB_dbi table)
         return false;
     }
     while (count < SPARE_PAGES_AT_ONCE &&
-           (heads[count] = take_page(transaction, table, count, lmdb_environment_page_bytes(environment))) !=
-               NULL) {
+           (heads[count] = take_page(transaction, table, count,
+                                     lmdb_insides_get_files(environment).page_bytes)) != NULL) {
         count++;
     }
     for (size_t i = 0; i < count; i++) {

@@ -26,6 +26,7 @@ struct lmdb_freed lmdb_insides_get_freed(MDB_txn *transaction);
 struct lmdb_files {
     int pages, heads; /* the descriptors by which it writes */
     const uint8_t *mapping;
+    size_t page_bytes;
 };
 struct lmdb_files lmdb_insides_get_files(MDB_env *environment);
 

@@ -2,7 +2,6 @@
 #include "page_stamps.h"
 
 #include "allocate.h"
-#include "lmdb_environment.h"
 #include "lmdb_insides.h"
 #include "lmdb_layout.h"
 #include "minimum.h"
@@ -384,7 +383,7 @@ enum storage_status page_stamps_open(MDB_env *environment, const char *directory
     (void)mdb_env_get_flags(environment, &flags);
     *opened = (struct page_stamps){
         .lmdb = lmdb,
-        .file = {.file = lmdb.mapping, .page_bytes = lmdb_environment_page_bytes(environment)},
+        .file = {.file = lmdb.mapping, .page_bytes = lmdb.page_bytes},
         .files = {-1, -1},
         .is_live = (flags & MDB_NOSYNC) == 0,
     };

@@ -19,7 +19,7 @@ static struct {
     uint32_t count;
     uint32_t syncs;
     off_t end, first_end; /* of the last sync, and of the first */
-    int fails_at; /* this one, from 1 on; 0: none */
+    int fails_at;         /* this one, from 1 on; 0: none */
     int error;
     bool cannot;       /* there are none on this system */
     uint32_t hurry_at; /* from this one on all is urgent; 0: never */
