@@ -318,7 +318,8 @@ static enum storage_status move_file(const struct map_compaction *compaction, co
 enum storage_status map_compaction_end(struct map_compaction *compaction, struct storage_error *error)
 {
     if (compaction->is_switched) {
-        /* The lock file has the readers, for LMDB's own tools. Any of the two will do for a start. A start between the renames finds the stamps lost, and checks the file. */
+        /* The lock file has the readers, for LMDB's own tools. Any of the two will do for a start. A start
+         * between the renames finds the stamps lost, and checks the file. */
         static const char *const NAMES[] = {"data.mdb", PAGE_STAMPS_FILES, "lock.mdb"};
         enum storage_status status = STORAGE_OK;
         for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0] && status == STORAGE_OK; i++) {

@@ -13,9 +13,9 @@
 
 struct copied_pages {
     MDB_txn *transaction;
-    /* Of the last commit. NULL: only stamps are checked. That is for a file that no other process has written,
-     * or a transaction that deletes nothing: LMDB may free a page without writing it, and after a crash the
-     * stamps of free pages are wrong. */
+    /* Of the last commit. NULL: only stamps are checked. That is for a file that no other process has
+     * written, or a transaction that deletes nothing: LMDB may free a page without writing it, and after a
+     * crash the stamps of free pages are wrong. */
     const struct page_owners *owners;
     uint8_t *checked;    /* as in write_guard.h: these are left out. NULL: none */
     size_t passed_count; /* of the list */

@@ -1,7 +1,7 @@
 /* lmdb_tree.h: lookups in a table of LMDB, past its interface.
  *
- * A record is found only on a leaf that belongs to the table (page_owners.h), and has its stamp. That it is not found proves
- * nothing: a key or a branch may be altered. lmdb_cursor.h can prove it.
+ * A record is found only on a leaf that belongs to the table (page_owners.h), and has its stamp. That it is
+ * not found proves nothing: a key or a branch may be altered. lmdb_cursor.h can prove it.
  *
  * Whoever reads a page that is not in memory waits for the disk. So a caller can also follow the way to a key
  * page by page, and ask for the next page before it is needed.
@@ -67,7 +67,8 @@ bool lmdb_tree_check_record(const struct lmdb_tree *tree, const MDB_val *key, co
 bool lmdb_tree_read_value(const struct lmdb_tree *tree, const uint8_t *leaf, const struct page_record *record,
                           MDB_val *value);
 
-/* A large value's first page says that it belongs where it is, and is no copy of another one, nor an old one. */
+/* A large value's first page says that it belongs where it is, and is no copy of another one, nor an old
+ * one. */
 bool lmdb_tree_check_value(const struct lmdb_tree *tree, const MDB_val *value);
 
 /* The page below this one on the way to the key; looks at `page` only. NULL: `page` is not as expected. */

@@ -31,7 +31,8 @@ struct block {
     uint8_t written[BLOCK_PAGES / 8]; /* a bit for each page that was written since the last commit */
 };
 
-/* It follows LMDB's head, in the same sector. Who writes a head without it leaves that of an earlier commit. */
+/* It follows LMDB's head, in the same sector. Who writes a head without it leaves that of an earlier
+ * commit. */
 struct head_tail {
     uint64_t transaction, checksum;
 };
@@ -262,8 +263,8 @@ static bool stamp_pages(struct page_stamps *stamps, struct page_head *head, size
     return true;
 }
 
-/* All pages of the commit are on the disk. LMDB writes the end of a head, from `offset` on. After a failure it
- * does so once more, with the number of an earlier transaction. */
+/* All pages of the commit are on the disk. LMDB writes the end of a head, from `offset` on. After a failure
+ * it does so once more, with the number of an earlier transaction. */
 static ssize_t write_head(struct page_stamps *stamps, int file, const void *bytes, size_t size, off_t offset)
 {
     struct {
@@ -278,7 +279,8 @@ static ssize_t write_head(struct page_stamps *stamps, int file, const void *byte
         const uint64_t checksum = grow(stamps, both.head.last_page + 1) ? seal(stamps, &both.head) : 0;
         const int reason = checksum == 0 ? ENOMEM : save(stamps, &both.head);
 
-        /* Deletions must go on with a full disk. If no later commit finds room, a start finds the table lost. */
+        /* Deletions must go on with a full disk. If no later commit finds room, a start finds the table
+         * lost. */
         if (reason != 0 && !(stamps->is_live && means_full(reason))) {
             errno = reason;
             return -1;

@@ -1,13 +1,14 @@
 /* page_stamps.h: shows that a page of a file is the one that was written last.
  *
- * A disk may confirm a write, and keep the old bytes. They have valid checksums. So each page that LMDB writes
- * gets a *stamp* in the 16 unused bits of its head, and a table in memory has the stamp of each page. A page's
- * stamp is never that of its last content. Whoever uses a page compares the two, each time: the kernel may
- * drop a page and read it again at any moment. The stamp 0 in the table is not known, and any page passes.
+ * A disk may confirm a write, and keep the old bytes. They have valid checksums. So each page that LMDB
+ * writes gets a *stamp* in the 16 unused bits of its head, and a table in memory has the stamp of each page.
+ * A page's stamp is never that of its last content. Whoever uses a page compares the two, each time: the
+ * kernel may drop a page and read it again at any moment. The stamp 0 in the table is not known, and any page
+ * passes.
  *
- * The table is stored in two files beside data.mdb, one for each of LMDB's two heads. A commit updates the file
- * of its head, and then writes the table's checksum with that head. So a crash leaves the last commit's file
- * whole, and no table is ever taken for that of another commit or another data file.
+ * The table is stored in two files beside data.mdb, one for each of LMDB's two heads. A commit updates the
+ * file of its head, and then writes the table's checksum with that head. So a crash leaves the last commit's
+ * file whole, and no table is ever taken for that of another commit or another data file.
  *
  * LMDB's interface cannot do this, so the Makefile leads LMDB's writes here. An environment without stamps is
  * written as it is.
