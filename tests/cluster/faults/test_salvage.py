@@ -156,7 +156,7 @@ def test_a_lost_page_costs_only_its_keys(node, kind):
 def test_the_leaves_below_a_lost_branch_are_found(node):
     truth = stop_after(node)
     content = data_file(node).read_bytes()
-    branches = [at // PAGE for at in range(0, len(content), PAGE) if struct.unpack_from("<QHH", content, at) == (at // PAGE, 0, 1)]
+    branches = [at // PAGE for at in range(0, len(content), PAGE) if struct.unpack_from("<QxxH", content, at) == (at // PAGE, 1)]
     assert len(branches) >= 4
     for number in branches:
         write_page(node, number, bytes(PAGE))
