@@ -17,7 +17,6 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -47,8 +46,7 @@ struct page_stamps {
     _Atomic uint64_t transaction; /* of the last commit */
     uint16_t last_stamp;
     int files[HEADS]; /* -1: the disk had no room for it */
-    uint64_t allocated_bytes;
-    bool is_live; /* its commits sync; otherwise it is being loaded */
+    bool is_live;     /* its commits sync; otherwise it is being loaded */
     atomic_bool are_lost;
 };
 
@@ -143,17 +141,13 @@ static bool means_full(int reason)
     return reason == ENOSPC || reason == EDQUOT;
 }
 
-/* The files get their blocks when data.mdb gets its reserve, so they have them when the disk is full. */
-static void allocate_ahead(struct page_stamps *stamps)
+void page_stamps_allocate(MDB_env *environment, uint64_t file_bytes)
 {
-    struct stat information = {0};
+    const struct page_stamps *stamps = find_by_descriptor(lmdb_insides_get_files(environment).pages);
 
-    (void)fstat(stamps->lmdb.pages, &information);
-    const uint64_t bytes = count_bytes((uint64_t)information.st_size / stamps->file.page_bytes);
-
-    if (bytes > stamps->allocated_bytes && storage_allocate_blocks(stamps->files[0], 0, 0, bytes) == 0 &&
-        storage_allocate_blocks(stamps->files[1], 0, 0, bytes) == 0) {
-        stamps->allocated_bytes = bytes;
+    for (int i = 0; i < HEADS && stamps != NULL; i++) {
+        (void)storage_allocate_blocks(stamps->files[i], 0, 0,
+                                      count_bytes(file_bytes / stamps->file.page_bytes));
     }
 }
 
@@ -165,9 +159,6 @@ static int save(struct page_stamps *stamps, const struct meta_page *head)
     const int file = stamps->files[side];
     int reason = file < 0 ? ENOSPC : 0;
 
-    if (stamps->is_live) {
-        allocate_ahead(stamps);
-    }
     for (uint32_t first = 0, end = 0; first < count && reason == 0; first = ++end) {
         while (end < count && !stamps->blocks[end].is_saved[side]) {
             end++;

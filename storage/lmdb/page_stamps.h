@@ -38,6 +38,10 @@ const struct lmdb_tree *page_stamps_find(MDB_env *environment);
 /* False: the head of the last commit has its older content again. Any thread. */
 bool page_stamps_has_last_head(MDB_env *environment);
 
+/* Before data.mdb gets blocks up to this size: the files of stamps get theirs, if the disk has room. A commit
+ * does not fail for want of it. */
+void page_stamps_allocate(MDB_env *environment, uint64_t file_bytes);
+
 /* For an environment whose commits do not sync. An LMDB result. */
 int page_stamps_sync(struct page_stamps *stamps);
 

@@ -3,6 +3,7 @@
 
 #include "free_pages.h"
 #include "lmdb_insides.h"
+#include "page_stamps.h"
 #include "storage_file.h"
 #include "storage_lmdb_error.h"
 
@@ -95,6 +96,7 @@ static bool try_extend(struct space_reserve *reserve, uint64_t to, enum storage_
     if (to - reserve->allocated_bytes > disk_free_bytes(file)) {
         return false;
     }
+    page_stamps_allocate(reserve->environment, to);
     int result = storage_allocate_blocks(file, 0, reserve->allocated_bytes, to);
     if (result == EOPNOTSUPP) {
         reserve->unsupported = true;
@@ -195,6 +197,7 @@ enum storage_status space_reserve_open(struct space_reserve *reserve, MDB_env *e
         atomic_store(&reserve->reserve_bytes, SMALL_RESERVE_BYTES);
     }
     uint64_t wanted = size > account.end_bytes ? size : account.end_bytes;
+    page_stamps_allocate(environment, wanted);
     int result = storage_allocate_blocks(file, 0, 0, wanted);
     if (means_full(result)) {
         wanted = account.end_bytes;
