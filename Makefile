@@ -39,7 +39,7 @@
 #   make module-suites  the JSON and Bloom filter tests of go-redis, rueidis and redis-py; needs Go 1.27
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make disk-faults
-#                   10,000 faults in the files of one node, and 300 with real servers that repair themselves; each kind of
+#                   faults and old pages in the files of one node, and with real servers that repair themselves; each kind of
 #                   system call fails; as root, full disks with Btrfs, and deletions on 60 drawn full disks
 #   make troubles   planted troubles, which kvcli top and the web UI have to name; 8 minutes, as root
 #   make advice     provokes each trouble for which the status or kvcli check advises a command, and runs it; as root

@@ -104,7 +104,7 @@ def proofs() -> None:
 
 
 def disk_faults() -> None:
-    """10,000 faults in the files of one node, and 300 with real servers; system calls that fail; full disks with Btrfs"""
+    """faults and old pages in the files of one node, and with real servers; system calls that fail; full disks with Btrfs"""
     programs = ["build/tests/test_commands_damaged_map", "build/tests/test_storage_damaged_log"]
     prepare("disk-faults", "programs", *programs)
     for program in programs:

@@ -15,9 +15,9 @@
  * Checkpoints between the slices are accounted for (scrub_progress.h).
  *
  * A damaged value or index entry is reported, and the walk goes on: whoever needs it will notice it. An old
- * page would not be noticed by anybody. So STORAGE_CORRUPT is returned, and the map must not be served any
- * more, if a sum is wrong although every value is sound, if a key is altered or is not found, or if a table
- * cannot be walked.
+ * page without a stamp would not be noticed by anybody. So STORAGE_CORRUPT is returned, and the map must not
+ * be served any more, if a sum is wrong although every value is sound, if a key is altered or is not found,
+ * or if a table cannot be walked.
  */
 #ifndef MAP_SCRUB_H
 #define MAP_SCRUB_H
