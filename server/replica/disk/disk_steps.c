@@ -101,12 +101,37 @@ uint64_t disk_steps_keys_max(const struct replica *replica)
                                                 : disk_steps_limits(replica)->entry / KEY_PAGES_BYTES;
 }
 
+uint64_t disk_steps_find_wanted_bytes(const struct replica *replica)
+{
+    struct map_room wanted;
+    map_get_room_wanted(replica->map, &wanted);
+    return wanted.pages * map_page_bytes(replica->map);
+}
+
 /* A purge may remove 4,096 scattered fields of large hashes. Only its time can make it remove fewer. */
-uint64_t disk_steps_purge_until_ms(const struct replica *replica, uint64_t first_ms, uint64_t now_ms)
+uint64_t disk_steps_purge_until_ms(struct replica *replica, uint64_t first_ms, uint64_t now_ms)
 {
     enum { PURGE_BYTES_MAX = 128 << 20, SHORT_PURGE_MS = 4 };
+    struct disk_steps *steps = replica->disk_steps;
     const uint64_t bytes = min_u64(map_nodes_bytes(replica->map), PURGE_BYTES_MAX);
-    return bytes > disk_steps_limits(replica)->command ? min_u64(first_ms + SHORT_PURGE_MS, now_ms) : now_ms;
+    const uint64_t until_ms = first_ms + ((uint64_t)SHORT_PURGE_MS << steps->purge_doublings);
+    steps->is_purge_cut = until_ms < now_ms && bytes > disk_steps_limits(replica)->command;
+    return steps->is_purge_cut ? until_ms : now_ms;
+}
+
+/* One purge is in flight at a time. If it covered less time than its commit takes, expiry would fall behind
+ * for good. So the time doubles while purges are small. */
+void disk_steps_note_purge(struct replica *replica, uint64_t wanted_before)
+{
+    enum { DOUBLINGS_MAX = 8, SMALL_PART = 4 };
+    struct disk_steps *steps = replica->disk_steps;
+    const uint64_t wanted = disk_steps_find_wanted_bytes(replica);
+    if (!steps->is_purge_cut || wanted > wanted_before + disk_steps_limits(replica)->command / SMALL_PART) {
+        steps->purge_doublings = 0;
+    } else if (wanted >= wanted_before && steps->purge_doublings < DOUBLINGS_MAX) {
+        steps->purge_doublings++; /* not if a checkpoint has ended meanwhile, which hides the size */
+    }
+    steps->is_purge_cut = false;
 }
 
 static uint64_t wanted_bytes(const struct replica *replica)
@@ -114,18 +139,15 @@ static uint64_t wanted_bytes(const struct replica *replica)
     struct disk_steps *steps = replica->disk_steps;
     const uint64_t mark = map_get_meta(replica->map)->applied_index + 1;
     if (steps->wanted_mark != mark) {
-        struct map_room wanted;
-        map_get_room_wanted(replica->map, &wanted);
-        steps->wanted_bytes = wanted.pages * map_page_bytes(replica->map);
+        steps->wanted_bytes = disk_steps_find_wanted_bytes(replica);
         steps->wanted_mark = mark;
     }
     return steps->wanted_bytes;
 }
 
-/* A backup or a long read keeps pages from being used again. It ends, or is ended for that. */
 static bool needs_help(const struct replica *replica)
 {
-    return replica->disk_steps->failures_count >= FAILURES_MAX && !map_has_readers(replica->map);
+    return replica->disk_steps->failures_count >= FAILURES_MAX;
 }
 
 bool disk_steps_hold(const struct replica *replica, uint64_t ahead_bytes)
@@ -165,9 +187,15 @@ void disk_steps_tick(struct replica *replica)
     replica->vitals->own.lacking_bytes = find_lacking_bytes(replica);
 }
 
+/* A backup or a long read keeps pages from being used again. It ends, or is ended for that. So a failure
+ * meanwhile does not count: the node must keep to its steps until it has tried with those pages. */
 void disk_steps_note_checkpoint(struct replica *replica, bool written)
 {
     struct disk_steps *steps = replica->disk_steps;
-    steps->failures_count = written ? 0 : (uint32_t)min_u64(steps->failures_count + 1, FAILURES_MAX);
+    if (written) {
+        steps->failures_count = 0;
+    } else if (!map_has_readers(replica->map) && steps->failures_count < FAILURES_MAX) {
+        steps->failures_count++;
+    }
     steps->limits_until_ms = steps->wanted_mark = 0;
 }

@@ -28,6 +28,8 @@ struct disk_steps {
     uint64_t wanted_bytes;    /* that the changes in memory may take ... */
     uint64_t wanted_mark;     /* ... before this entry; 0: not known */
     uint32_t failures_count;  /* of the last checkpoints, which found no room */
+    uint32_t purge_doublings; /* of the time that the next purge may cover */
+    bool is_purge_cut;        /* the one in flight leaves out some of the time that has passed */
 };
 
 const struct step_limits *disk_steps_limits(const struct replica *replica);
@@ -36,7 +38,11 @@ uint64_t disk_steps_guess(const struct replica *replica, const struct command_ca
 /* How many scattered keys an entry may remove. */
 uint64_t disk_steps_keys_max(const struct replica *replica);
 /* Up to which time one purge may remove what is due. `first_ms`: the earliest expiry. */
-uint64_t disk_steps_purge_until_ms(const struct replica *replica, uint64_t first_ms, uint64_t now_ms);
+uint64_t disk_steps_purge_until_ms(struct replica *replica, uint64_t first_ms, uint64_t now_ms);
+/* What the changes in memory may take of a checkpoint. */
+uint64_t disk_steps_find_wanted_bytes(const struct replica *replica);
+/* A purge was applied. `wanted_before`: those bytes when it began. */
+void disk_steps_note_purge(struct replica *replica, uint64_t wanted_before);
 /* No entry is applied until a checkpoint has made room. `ahead_bytes`: of entries that come before it. */
 bool disk_steps_hold(const struct replica *replica, uint64_t ahead_bytes);
 bool disk_steps_want_checkpoint(const struct replica *replica);

@@ -213,9 +213,8 @@ static void apply_next_command(struct replica *replica)
     if (call.command->opcode == COMMAND_OPCODE_EVICT) {
         caches_note_eviction(replica);
     }
-    if (call.command->opcode == COMMAND_OPCODE_PURGE) {
-        replica->batches->purge_in_flight = false;
-    }
+    const bool is_purge = call.command->opcode == COMMAND_OPCODE_PURGE;
+    const uint64_t wanted_bytes = is_purge ? disk_steps_find_wanted_bytes(replica) : 0;
     struct requester requester = {0};
     if (application->batch != NULL && application->batch->waiters_count > 0) {
         requester = take_requester(application);
@@ -251,6 +250,10 @@ static void apply_next_command(struct replica *replica)
         note_running(replica, NULL);
     } else if (requester.client != NULL) {
         run_read(replica, requester, own.encoded);
+    }
+    if (is_purge) {
+        replica->batches->purge_in_flight = false;
+        disk_steps_note_purge(replica, wanted_bytes);
     }
     application->mark.gateway = 0;
     free(own.encoded);

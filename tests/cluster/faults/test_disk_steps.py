@@ -10,7 +10,7 @@ import pytest
 import earlier
 from false_clock import Clock
 from full_disks import NO_ROOM, TOO_MUCH, Data, cluster_on_small_disks, restart_all, take_new_data, try_one_full_disk
-from kvcli import kvcli
+from kvcli import Started, kvcli
 from kvd_cluster import standalone, wait_until
 from small_disk import why_not
 
@@ -95,6 +95,32 @@ def test_scattered_fields_that_expired_during_a_stop_go_in_steps():
         wait_until(lambda: node.command("HLEN", "all") == data.count * 2 // 3, 20, "the fields to expire")
         time.sleep(1)  # for the last purges
         wait_until(lambda: node.command("SAVE") == "OK", 20, "a checkpoint")
+
+
+def test_expiry_does_not_take_an_entry_for_each_few_milliseconds():
+    """It would fall behind for good where a commit takes longer than those."""
+    due_ms = int(time.time() * 1000) + 3600_000
+    with cluster_on_small_disks(1, MEGABYTES, SMALL) as cluster:
+        node = cluster.node(1)
+        with standalone(node) as client:
+            assert set(client.pipeline([("SET", number, "v", "PXAT", due_ms + 10 * number) for number in range(2000)])) == {"OK"}
+            Data("list", 900, Random(1)).fill(client, 0.5)
+        cluster.disks[0].take(0)
+        before = node.status()["commit_index"]
+        Clock(7200).configure(cluster)
+        restart_all(cluster)
+        wait_until(lambda: node.command("INFO", "keyspace").count(b"keys=1,") == 1, 20, "the keys to be removed")
+        assert node.status()["commit_index"] - before < 400
+
+
+def test_deletions_go_on_while_a_backup_keeps_old_pages(tmp_path):
+    with cluster_on_small_disks(1, MEGABYTES, {**SMALL, "snapshot-rate": "64KiB"}) as cluster:
+        node, (data, numbers) = cluster.node(1), fill(cluster)
+        with Started([node], "backup", tmp_path / "backup"), standalone(node) as client:
+            wait_until(lambda: any(path.stat().st_size for path in tmp_path.iterdir()), 20, "the backup to begin")
+            data.delete(client, "pipeline", numbers[:data.count * 9 // 10], 500)
+            assert "nearly filled the disk" in node.log_text()
+        take_new_data(cluster, 2)
 
 
 def test_deletions_go_on_while_a_member_is_down():
