@@ -294,6 +294,19 @@ static void keep_owner(int file, const char *path)
     free(copy);
 }
 
+int storage_open_or_create(const char *path, const char *directory)
+{
+    const int file = open(path, O_RDWR | O_CLOEXEC);
+    if (file >= 0 || errno != ENOENT) {
+        return file;
+    }
+    const int created = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (created >= 0) {
+        keep_owner(created, directory);
+    }
+    return created;
+}
+
 enum storage_status storage_replace_text(const char *path, const char *text, struct storage_error *error)
 {
     char target[PATH_MAX];

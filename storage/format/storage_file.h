@@ -73,6 +73,8 @@ int storage_read_all(int file, uint8_t *bytes, size_t size, uint64_t offset);
  * `room`. */
 enum storage_status storage_read_text(const char *path, char *text, size_t room,
                                       struct storage_error *error) STORAGE_MUST_CHECK;
+/* For reading and writing. If root makes the file, it gets the owner of its `directory`. -1: see errno. */
+int storage_open_or_create(const char *path, const char *directory);
 /* Atomic and durable. The file keeps its owner. If root makes a new one, it gets its directory's. */
 enum storage_status storage_replace_text(const char *path, const char *text,
                                          struct storage_error *error) STORAGE_MUST_CHECK;

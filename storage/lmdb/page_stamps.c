@@ -11,7 +11,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -227,11 +226,11 @@ static bool was_read_back_old(struct page_stamps *stamps, uint64_t number)
            page_read_head(page).number == number;
 }
 
-/* One page, or all of a large value. Only the first of those has a head. False: see errno, which LMDB takes
+/* One page, or those of a large value. Only the first of those has a head. False: see errno, which LMDB takes
  * for its result. */
-static bool stamp_pages(struct page_stamps *stamps, struct page_head *head, size_t size)
+static bool stamp_pages(struct page_stamps *stamps, uint64_t number, struct page_head *head, size_t size)
 {
-    const uint64_t number = head->number, end = number + size / stamps->file.page_bytes;
+    const uint64_t end = number + size / stamps->file.page_bytes;
 
     if (number < HEADS || number >= end || end > stamps->file.pages_count) {
         errno = MDB_CORRUPTED;
@@ -239,6 +238,15 @@ static bool stamp_pages(struct page_stamps *stamps, struct page_head *head, size
     }
     if (!grow(stamps, end)) {
         return false;
+    }
+    for (uint64_t i = number + 1; i < end; i++) {
+        set_stamp(stamps, i, 0);
+    }
+    /* LMDB 0.9.36 writes a value in pieces of 1 GiB. Only a list of free pages is so large, and it never
+     * names its own pages. */
+    if (head->number != number) {
+        set_stamp(stamps, number, 0);
+        return true;
     }
     if (was_read_back_old(stamps, number)) {
         errno = MDB_CORRUPTED;
@@ -248,9 +256,7 @@ static bool stamp_pages(struct page_stamps *stamps, struct page_head *head, size
         head->stamp = ++stamps->last_stamp;
     } while (head->stamp == 0 ||
              head->stamp == atomic_load_explicit(&stamps->table[number], memory_order_relaxed));
-    for (uint64_t i = number; i < end; i++) {
-        set_stamp(stamps, i, i == number ? head->stamp : 0);
-    }
+    set_stamp(stamps, number, head->stamp);
     return true;
 }
 
@@ -287,6 +293,7 @@ static ssize_t write_head(struct page_stamps *stamps, int file, const void *byte
     return (ssize_t)size;
 }
 
+/* They repeat an interrupted write. If LMDB did, its pages would look like ones that the disk has lost. */
 ssize_t page_stamps_pwrite(int file, void *bytes, size_t size, off_t offset) __asm__("__wrap_pwrite");
 ssize_t page_stamps_pwrite64(int file, void *bytes, size_t size, off_t offset) __asm__("__wrap_pwrite64");
 ssize_t page_stamps_writev(int file, const struct iovec *pieces, int count) __asm__("__wrap_writev");
@@ -298,7 +305,10 @@ ssize_t page_stamps_pwrite(int file, void *bytes, size_t size, off_t offset)
     if (stamps != NULL && (size_t)offset < HEADS * stamps->file.page_bytes) {
         return write_head(stamps, file, bytes, size, offset);
     }
-    return stamps == NULL || stamp_pages(stamps, bytes, size) ? pwrite(file, bytes, size, offset) : -1;
+    if (stamps != NULL && !stamp_pages(stamps, (uint64_t)offset / stamps->file.page_bytes, bytes, size)) {
+        return -1;
+    }
+    return TEMP_FAILURE_RETRY(pwrite(file, bytes, size, offset));
 }
 
 /* The same call, in an LMDB that was built with _FILE_OFFSET_BITS. */
@@ -312,11 +322,13 @@ ssize_t page_stamps_writev(int file, const struct iovec *pieces, int count)
     struct page_stamps *stamps = find_by_descriptor(file);
 
     for (int i = 0; i < count && stamps != NULL; i++) {
-        if (!stamp_pages(stamps, pieces[i].iov_base, pieces[i].iov_len)) {
+        struct page_head *head = pieces[i].iov_base;
+
+        if (!stamp_pages(stamps, head->number, head, pieces[i].iov_len)) {
             return -1;
         }
     }
-    return writev(file, pieces, count);
+    return TEMP_FAILURE_RETRY(writev(file, pieces, count));
 }
 
 /* ---- opening ---- */
@@ -330,7 +342,7 @@ static enum storage_status open_files(struct page_stamps *stamps, const char *di
     for (int i = 0; i < HEADS && status == STORAGE_OK; i++) {
         char *path = allocate_format("%s/%s", directory, NAMES[i]);
 
-        stamps->files[i] = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+        stamps->files[i] = storage_open_or_create(path, directory);
         if (stamps->files[i] < 0 && !means_full(errno)) {
             status = storage_fail_errno(error, path, "open the file for writing");
         }

@@ -11,12 +11,28 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 enum { PAGE = 4096, STAMP_AT = 8, KEYS = 400, FILE_BYTES_MAX = 4 << 20 };
 
 static int stamps_error; /* of each write to a file of stamps */
+static bool interrupts;  /* every second write of pages */
+
+static bool is_interrupted(void)
+{
+    static unsigned count;
+
+    errno = EINTR;
+    return interrupts && ++count % 2 == 1;
+}
+
+ssize_t writev(int file, const struct iovec *pieces, int count)
+{
+    return is_interrupted() ? -1 : syscall(SYS_writev, file, pieces, count);
+}
 
 ssize_t pwrite(int file, const void *bytes, size_t size, off_t offset)
 {
@@ -27,7 +43,7 @@ ssize_t pwrite(int file, const void *bytes, size_t size, off_t offset)
         errno = stamps_error;
         return -1;
     }
-    return syscall(SYS_pwrite64, file, bytes, size, offset);
+    return size >= PAGE && is_interrupted() ? -1 : syscall(SYS_pwrite64, file, bytes, size, offset);
 }
 
 static char *get_path(void **state, const char *name)
@@ -375,7 +391,55 @@ TEST_IN_DIRECTORY(commits_of_a_program_without_stamps_raise_no_alarm)
     map_close(map);
 }
 
+TEST_IN_DIRECTORY(an_interrupted_write_raises_no_alarm)
+{
+    struct map *map = make_map(state);
+
+    interrupts = true;
+    for (int i = 0; i < 8; i++) { /* until pages are used again */
+        put_all(map, i % 2 == 0 ? "second" : "third");
+        testing_checkpoint(map);
+    }
+    interrupts = false;
+    assert_stamps_work(state, map);
+    map_close(map);
+}
+
+ssize_t write_as_lmdb(int file, void *bytes, size_t size, off_t offset) __asm__("__wrap_pwrite");
+
+/* As LMDB 0.9.36 writes a list of free pages that has more than 1 GiB. */
+TEST_IN_DIRECTORY(a_later_piece_of_a_large_value_is_written_as_it_is)
+{
+    struct map *map = make_map(state);
+    const int file = lmdb_insides_get_files(map->store->environment).pages;
+    uint64_t piece[PAGE / 8], wanted[PAGE / 8], written[PAGE / 8];
+
+    for (size_t i = 0; i < PAGE / 8; i++) {
+        piece[i] = wanted[i] = 600 - i;
+    }
+    assert_int_equal(write_as_lmdb(file, piece, PAGE, 700 * PAGE), PAGE);
+    assert_int_equal(pread(file, written, PAGE, 700 * PAGE), PAGE);
+    assert_memory_equal(written, wanted, PAGE);
+    map_close(map);
+}
+
 /* ---- the files of stamps ---- */
+
+/* Root may look at the files of 0.7.0 once, and the service must start afterwards. */
+TEST_IN_DIRECTORY(root_gives_new_files_of_stamps_to_the_owner_of_the_folder)
+{
+    enum { SERVICE = 7000 };
+    struct stat information;
+
+    map_close(make_map(state));
+    if (chown(get_path(state, "map"), SERVICE, SERVICE) != 0) {
+        skip(); /* it needs root */
+    }
+    assert_int_equal(unlink(get_path(state, "map/stamps-1")), 0);
+    map_close(open_map(state));
+    assert_int_equal(stat(get_path(state, "map/stamps-1"), &information), 0);
+    assert_int_equal(information.st_uid, SERVICE);
+}
 
 static void assert_lost_until_scrubbed(void **state)
 {
