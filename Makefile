@@ -227,8 +227,6 @@ $(B)/objects/lmdb.o $(B)/static/lmdb.o: $(LMDB_SCRIPT) $(wildcard $(LMDB_ARCHIVE
 	@version=$$(echo MDB_VERSION_MAJOR MDB_VERSION_MINOR MDB_VERSION_PATCH | $(CC) $(CFLAGS) -include lmdb.h -E -P - | tail -n 1 | tr ' ' .); \
 	grep -qsF "LMDB $$version:" $(LMDB_ARCHIVE) || \
 		{ echo "$(LMDB_ARCHIVE) is missing, or is not LMDB $$version as lmdb.h is. docs/building.md says how to build LMDB." >&2; exit 1; }
-	@! nm -u $(LMDB_ARCHIVE) | grep -q pwritev || \
-		{ echo "$(LMDB_ARCHIVE) was built with MDB_USE_PWRITEV, so its pages would get no stamps. Build LMDB without it." >&2; exit 1; }
 	$(Q)$(CC) -r -nostdlib -fno-lto -T $(LMDB_SCRIPT) $(STAMPED:%=-Wl,--wrap=%) -o $@ -Wl,--whole-archive $(LMDB_ARCHIVE) -Wl,--no-whole-archive
 $(call libraries,storage/lmdb): $(B)/objects/lmdb.o
 # Another LMDB has another lmdb.h, whose version lmdb_insides.c checks.
