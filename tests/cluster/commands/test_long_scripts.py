@@ -204,6 +204,6 @@ def test_a_function_that_was_looked_at_from_another_node_counts_once(cluster):
         runner.send("FCALL", "slow", 0)
         wait_until(lambda: other.command("FUNCTION", "STATS")[1], 30, "the function")
         assert other.command("GET", "rounds") is None
-        assert leader.command("CONFIG", "SET", "leader-priority-delay", "11s") == "OK"
+        change_on_the_spot(leader, maxclients=424)
         assert (runner.read_reply(), other.command("GET", "rounds")) == (2, b"2")
     cluster.wait_until_equal()
