@@ -16,6 +16,7 @@
 enum {
     UNANSWERED_MAX = 4, /* but on a long link */
     ROUNDS_MAX = 2 * UNANSWERED_MAX * LINK_TIME_FACTOR,
+    LAG_ENTRIES_MAX = 16,
     RETRY_MS = 2, /* a leader that hands over refuses every round until it is done */
 };
 
@@ -24,6 +25,7 @@ struct read_round {
     uint64_t read_id, number;
     uint64_t asked_ms;
     uint64_t since_ms; /* when the time of its oldest read began, which may have been tried before */
+    uint64_t applied_index, excused_ms; /* when it began, and up to when its wait does not count */
     bool confirmed;
     uint64_t index;
     struct reader_list list;
@@ -113,6 +115,7 @@ static void begin_round(struct replica *replica, struct read_round round, struct
     assert(rounds->count <= ROUNDS_MAX && place->list.count == 0);
     round.number = ++replica->sessions->freshness.begun_round;
     round.since_ms = replica->now_ms;
+    round.applied_index = map_get_meta(replica->map)->applied_index;
     for (uint32_t i = 0; i < list->count; i++) {
         const struct reader *reader = &list->readers[i];
         if (reader->client != NULL) {
@@ -202,18 +205,29 @@ static bool waits_for_entries(const struct replica *replica, const struct read_r
     return round->confirmed && round->index > map_get_meta(replica->map)->applied_index;
 }
 
-/* The time in which entries cannot be applied because the disk is read does not count. */
 static uint64_t due_ms(const struct replica *replica, const struct read_round *round)
 {
-    return !waits_for_entries(replica, round) ? UINT64_MAX
-                                              : max_u64(round->since_ms, replica->page_reads->held_up_ms) +
-                                                    replica->options.command_timeout_ms;
+    return !waits_for_entries(replica, round)
+               ? UINT64_MAX
+               : max_u64(round->since_ms, round->excused_ms) + replica->options.command_timeout_ms;
+}
+
+/* The time of long commands and of a slow disk does not count. But a follower that applies entry after entry,
+ * and still lacks many, lags. That may take minutes, and other nodes can answer. */
+static void excuse(const struct replica *replica, struct read_round *round)
+{
+    const uint64_t applied = map_get_meta(replica->map)->applied_index;
+    if (replica_leads(replica) || applied <= round->applied_index + LAG_ENTRIES_MAX ||
+        round->index <= applied + LAG_ENTRIES_MAX) {
+        round->excused_ms = replica->page_reads->held_up_ms;
+    }
 }
 
 void read_rounds_expire(struct replica *replica)
 {
     struct read_rounds *rounds = replica->sessions->read_rounds;
     for (uint32_t i = 0; i < rounds->count;) {
+        excuse(replica, &rounds->all[i]);
         if (replica->now_ms >= due_ms(replica, &rounds->all[i])) {
             give_back(replica, &rounds->all[i].list);
             end_round(rounds, i);
