@@ -262,7 +262,8 @@ static void add_compaction(struct replica *replica, struct disk_job *job, uint32
     uint64_t keep_from = map_durable_index(replica->map);
     struct raft_status status;
     raft_get_status(replica->raft, &status);
-    if (status.held_by_all < keep_from && !disk_space_needs_whole_log(replica)) {
+    const bool leaves_members = disk_space_needs_whole_log(replica) && replica->io.send_snapshot != NULL;
+    if (status.held_by_all < keep_from && !leaves_members) {
         uint64_t bytes = bytes_for_followers(replica, &usage);
         if (usage.entries_bytes <= bytes) {
             keep_from = status.held_by_all;
