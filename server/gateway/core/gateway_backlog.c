@@ -8,7 +8,8 @@
  * A lane has one flight at a time. So connections whose writes take turns need a round trip for each write,
  * and the backlog of a long outage would take minutes. Only its first flights keep the exact order. Later,
  * all lanes send the same slice of time together. Unless round trips are slow, it is shorter than any
- * library's timeout. The time in the line counts too: many short backlogs would take as long as a long one.
+ * library's timeout. Many short backlogs would take as long as one long backlog. So a write also loses its
+ * exact place once it has waited EXACT_MS_MAX in the line.
  */
 #include "gateway_internal.h"
 #include "minimum.h"
@@ -123,7 +124,8 @@ static bool is_exact(const struct gateway_lane *lane, struct arrival arrival)
 static uint64_t slice_end_ms(const struct gateway_lane *lane, struct arrival arrival)
 {
     uint64_t slice_ms = SLICE_MS;
-    while (!is_exact(lane, arrival) && slice_ms < 2 * lane->order.trip_ms) { /* or the backlog would grow */
+    const uint64_t least_ms = is_exact(lane, arrival) ? 0 : 2 * lane->order.trip_ms;
+    while (slice_ms < least_ms) { /* or the backlog would grow */
         slice_ms *= 2;
     }
     return (arrival.ms / slice_ms + 1) * slice_ms;

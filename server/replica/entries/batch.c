@@ -44,7 +44,6 @@ enum {
     WAITERS_KEEP_MAX = 4096,
     READS_KEEP_BYTES = 64 * 1024,
     BUSY_WORK_BYTES = 64 * 1024, /* for an entry */
-    ENTRIES_AHEAD = 2,           /* so much may this node's clients have in entries that have not left */
 };
 
 /* ---- lists --------------------------------------------------------------------------------------- */

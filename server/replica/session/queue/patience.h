@@ -11,6 +11,9 @@ struct replica;
 struct replica_client;
 struct slot;
 
+/* A follower that lacks more entries lags. It gets no new time for what holds up the others. */
+enum { LAG_ENTRIES_MAX = 16 };
+
 /* ---- what moves the clock ---- */
 
 /* Its requests have waited for its own sake. The time of those that have not begun begins anew. */

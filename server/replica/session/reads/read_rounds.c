@@ -8,6 +8,7 @@
 #include "link_time.h"
 #include "minimum.h"
 #include "page_reads.h"
+#include "patience.h"
 #include "replica_state.h"
 
 #include <stdlib.h>
@@ -16,7 +17,6 @@
 enum {
     UNANSWERED_MAX = 4, /* but on a long link */
     ROUNDS_MAX = 2 * UNANSWERED_MAX * LINK_TIME_FACTOR,
-    LAG_ENTRIES_MAX = 16,
     RETRY_MS = 2, /* a leader that hands over refuses every round until it is done */
 };
 
@@ -24,8 +24,9 @@ enum {
 struct read_round {
     uint64_t read_id, number;
     uint64_t asked_ms;
-    uint64_t since_ms; /* when the time of its oldest read began, which may have been tried before */
-    uint64_t applied_index, excused_ms; /* when it began, and up to when its wait does not count */
+    uint64_t since_ms;      /* when the time of its oldest read began, which may have been tried before */
+    uint64_t applied_index; /* of this node, when the round began */
+    uint64_t excused_ms;    /* the wait before this time does not count */
     bool confirmed;
     uint64_t index;
     struct reader_list list;

@@ -1,6 +1,6 @@
-/* shared_state.h: commands that hold for all nodes. CONFIG SET of a shared setting does at every port that
- * serves data. CLIENT PAUSE does for a standalone client, to which the cluster is one server. See
- * shared_state.c.
+/* shared_state.h: commands that change all nodes at once. CONFIG SET of a shared setting is such a command at
+ * every port that serves data. CLIENT PAUSE is one for a standalone client, which sees the cluster as one
+ * server. See shared_state.c.
  */
 #ifndef SHARED_STATE_H
 #define SHARED_STATE_H

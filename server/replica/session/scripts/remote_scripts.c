@@ -16,9 +16,6 @@
 #include "replica_state.h"
 #include "transaction_walk.h"
 
-/* No entry leaves while a script runs, so a node that only waits for scripts is hardly behind. */
-enum { LAG_ENTRIES_MAX = 16 };
-
 struct client_remote_scripts {
     TAILQ_ENTRY(replica_client) link;
 };

@@ -526,8 +526,8 @@ static void config_unset(struct command_context *context)
 {
     const char *name = shared_setting_name(&context->arguments[2]);
     if (name == NULL || context->local->share == NULL) {
-        reply_error(context->reply,
-                    "ERR CONFIG UNSET is for a shared setting that a file can have, such as maxmemory");
+        reply_error(context->reply, "ERR CONFIG UNSET is only for a shared setting, such as maxmemory: "
+                                    "change others with CONFIG SET");
         return;
     }
     shared_row_ask_unset(context, name);
