@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define NAME "acllog-max-len"
 
@@ -80,6 +81,9 @@ static void on_answer(void *owner, uint32_t asked, const struct answer *answer)
 {
     struct setter *setter = owner;
     if (answer->type == ANSWER_ERROR) {
+        if (strstr(answer->text, "CONFIG SET failed") != NULL) {
+            sim_routine_fail(&setter->routine, "a right value is refused: %s", answer->text);
+        }
         sim_routine_leave(&setter->routine);
         return;
     }
