@@ -131,13 +131,16 @@ static uint64_t slice_end_ms(const struct gateway_lane *lane, struct arrival arr
     return (arrival.ms / slice_ms + 1) * slice_ms;
 }
 
-bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t next_number)
+/* A flight has one place in the line. So in the exact order it ends where any other input has come between.
+ * That may hold a write which is not in the line yet, such as one behind a blocking command. */
+bool backlog_lets_gather(const struct gateway_lane *lane, size_t end)
 {
     const struct arrival first = input_arrival(lane, lane->flight.requests[0].size);
     const struct arrival last = input_arrival(lane, end);
     return last.number == first.number ||
            (last.number <= last_ordered(lane) && last.ms < slice_end_ms(lane, first) &&
-            (last.number <= next_number || !is_exact(lane, first)));
+            (last.number <= input_arrival(lane, lane->flight.unanswered_bytes).number + 1 ||
+             !is_exact(lane, first)));
 }
 
 /* A lone backlog takes turns with no other, so its exact place costs no round trips. */

@@ -281,9 +281,8 @@ uint64_t backlog_find_place(struct gateway_lane *lane);
 uint64_t backlog_holds_from_ms(const struct gateway_lane *lane);
 /* Before it gathers one. */
 void backlog_begin_flight(struct gateway_lane *lane);
-/* Whether a flight of its backlog may reach to `end` of its input. No other lane waits with a lower number
- * than `next_number`. */
-bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t next_number);
+/* Whether a flight of its backlog may reach to `end` of its input. */
+bool backlog_lets_gather(const struct gateway_lane *lane, size_t end);
 /* Its flight is answered. */
 void backlog_end_flight(struct gateway_lane *lane);
 /* Whenever the lane is due. */

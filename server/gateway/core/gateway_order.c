@@ -198,14 +198,6 @@ void order_end_flight(struct gateway_lane *lane)
     }
 }
 
-/* Of the first other lane in the line. */
-static uint64_t lowest_number_beside(const struct gateway_lane *lane)
-{
-    const struct gateway_lane *first = TAILQ_FIRST(&lane->gateway->order.line);
-    first = first == lane ? TAILQ_NEXT(lane, order.of_line) : first;
-    return first == NULL ? UINT64_MAX : first->order.number;
-}
-
 bool order_lets_gather(const struct gateway_lane *lane, const struct flight_request *request)
 {
     const struct flight *flight = &lane->flight;
@@ -224,7 +216,7 @@ bool order_lets_gather(const struct gateway_lane *lane, const struct flight_requ
         return true; /* only a whole transaction can get errors, and keep its connection */
     }
     if (lane->backlog.is_leaving && (flight->has_write || (request->traits & REQUEST_WRITES) != 0)) {
-        return backlog_lets_gather(lane, flight->unanswered_bytes + size, lowest_number_beside(lane));
+        return backlog_lets_gather(lane, flight->unanswered_bytes + size);
     }
     return next == NULL || number_of_input(lane, flight->unanswered_bytes + size) <= next->order.number;
 }

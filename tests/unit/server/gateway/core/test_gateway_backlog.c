@@ -76,6 +76,23 @@ SCENE(a_write_behind_a_blocked_pop_holds_up_nobody, with_defaults)
     assert_string_equal(cluster_received(writer), "+OK\r\n");
 }
 
+/* The PUBLISH has to wait for the SUBSCRIBE. The old write must not wait with it. */
+SCENE(a_write_behind_a_blocked_read_overtakes_no_write, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    scene_begin_outage(scene);
+    scene_send(scene_connect(scene, "INCR visits"), "SUBSCRIBE news");
+    struct cluster_client *writer = scene_connect(scene, "GET x");
+    struct cluster_client *reader = scene_connect(scene, "XREAD BLOCK 10 STREAMS events 0");
+    scene_send(writer, "SET k old");
+    scene_send(reader, "SET k new");
+    scene_send(writer, "PUBLISH news hello");
+    set_disk_time(scene, 100);
+    cluster_resume(scene->wire->node);
+    cluster_run(scene->cluster, 3000);
+    cluster_tell_leader(scene->cluster, "GET k", "$3\r\nnew");
+}
+
 SCENE(a_write_behind_a_paused_one_holds_up_no_read, with_defaults)
 {
     const struct gateway_scene *scene = *state;
@@ -116,26 +133,29 @@ SCENE(a_long_backlog_leaves_in_slices, with_defaults)
     expect_order_of_slices(scene, SLICE_WRITES);
 }
 
-/* Each round trip takes 80 ms. With one for each connection, the line would need 7 s. */
+/* Each round trip takes 80 ms. With one for each connection, the line would need 7 s. A connection sends its
+ * second write behind the first one of the next. */
 SCENE(many_short_backlogs_leave_in_slices, with_defaults)
 {
-    enum { CONNECTIONS = 90, APART_MS = 10, SLICE_CONNECTIONS = 200 / APART_MS };
+    enum { WRITES = 180, APART_MS = 5, SLICE_WRITES = 200 / APART_MS };
     const struct gateway_scene *scene = *state;
+    struct cluster_client *clients[WRITES / 2 + 1];
     scene_begin_outage(scene);
-    for (int i = 0; i < CONNECTIONS; i++) {
-        struct cluster_client *client = cluster_connect_to_gateway(scene->gateway);
+    clients[0] = cluster_connect_to_gateway(scene->gateway);
+    for (int i = 0; i < WRITES; i++) {
         char line[32];
         (void)snprintf(line, sizeof line, "RPUSH k %d", i);
-        for (int half = 0; half < 2; half++) {
-            cluster_send(client, line);
-            cluster_run(scene->cluster, APART_MS / 2);
+        if (i % 2 == 0) {
+            clients[i / 2 + 1] = cluster_connect_to_gateway(scene->gateway);
         }
+        cluster_send(clients[i / 2 + 1 - i % 2], line);
+        cluster_run(scene->cluster, APART_MS);
     }
     cluster_resume(scene->wire->node);
     set_disk_time(scene, 80);
     cluster_run(scene->cluster, 4000);
     cluster_tell_leader(scene->cluster, "LLEN k", ":180");
-    expect_order_of_slices(scene, SLICE_CONNECTIONS);
+    expect_order_of_slices(scene, SLICE_WRITES);
 }
 
 SCENE(a_write_that_leaves_in_pieces_is_not_overtaken, with_defaults)
