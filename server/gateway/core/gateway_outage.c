@@ -96,9 +96,7 @@ static bool has_waited_too_long(struct gateway_lane *lane)
 static void maybe_send_away(struct gateway_lane *lane)
 {
     const bool stops = lane->gateway->life != GATEWAY_RUNS;
-    if (lane->has_given_up ? stops || !flight_has_sent_write(&lane->flight)
-                           : has_waited_too_long(lane) ||
-                                 (stops && (flight_next_traits(&lane->flight) & REQUEST_BLOCKS) == 0)) {
+    if (lane->has_given_up ? stops || !flight_has_sent_write(&lane->flight) : has_waited_too_long(lane)) {
         failover_send_away(lane);
     }
 }

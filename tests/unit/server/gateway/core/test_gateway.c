@@ -238,6 +238,7 @@ CASE(after_a_minute_only_a_write_that_was_never_sent_closes_its_connection)
     }
 
     gateway_begin_stop(scene->gateway);
+    gateway_give_up(scene->gateway);
     pass_time(scene, TURN_MS);
     expect(scene, FIRST, "-UNKNOWN -UNKNOWN -UNKNOWN -UNKNOWN -CLUSTERDOWN -CLUSTERDOWN");
     assert_true(gateway_client_is_over(scene->clients[FIRST]));
@@ -315,11 +316,28 @@ CASE(no_second_reply_follows_unknown)
     gateway_node_broken(scene->node, "");
     gateway_begin_stop(scene->gateway);
     pass_time(scene, MINUTE_MS);
+    gateway_give_up(scene->gateway);
     begin_attaching(scene);
     send_kept(scene, FIRST, ":1\r\n");
     end_attaching(scene, GATEWAY_LEVEL);
     expect(scene, FIRST, "-UNKNOWN -UNKNOWN");
     assert_string_equal(sent(scene), "");
+}
+
+CASE(a_gateway_that_stops_in_an_outage_still_answers_what_has_arrived)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "INCR n\n");
+    (void)sent(scene);
+    gateway_node_broken(scene->node, "");
+    ask(scene, SECOND, "INCR unsent\n");
+    gateway_begin_stop(scene->gateway);
+    pass_time(scene, 4000);
+    assert_false(gateway_client_is_over(scene->clients[SECOND]));
+    begin_attaching(scene);
+    send_kept(scene, FIRST, ":1\r\n");
+    end_attaching(scene, GATEWAY_LEVEL);
+    expect(scene, FIRST, ":1");
 }
 
 CASE(a_gateway_that_has_to_stop_answers_unknown)
