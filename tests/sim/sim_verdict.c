@@ -3,6 +3,7 @@
 
 #include "map_inspection.h"
 #include "minimum.h"
+#include "replica_state.h"
 #include "sim_applications.h"
 #include "sim_archive.h"
 #include "sim_caches.h"
@@ -319,6 +320,20 @@ static bool dead_trees_are_gone(struct sim *sim)
     return true;
 }
 
+/* Runs for so long. False: the leader has lost its place, though it had room. Without room it hands over. */
+static bool leader_stays(struct sim *sim, uint64_t for_us)
+{
+    const struct sim_node *leader = sim_find_leader(sim);
+    const uint64_t term = raft_get_term(sim_node_raft(leader)), end_us = sim->now_us + for_us;
+    bool has_lacked_room = false;
+    while (sim->now_us < end_us) {
+        sim_run_until(sim, min_u64(sim->now_us + STEP_US, end_us));
+        has_lacked_room |= leader->replica != NULL && leader->replica->is_low_on_space;
+    }
+    return has_lacked_room ||
+           (sim_find_leader(sim) == leader && raft_get_term(sim_node_raft(leader)) == term);
+}
+
 /* Those that were removed are started once more: nobody loses leadership for them (thesis 4.2.3). */
 static void check_nobody_disturbs(struct sim *sim)
 {
@@ -337,8 +352,7 @@ static void check_nobody_disturbs(struct sim *sim)
     if (started == 0) {
         return;
     }
-    sim_run_until(sim, sim->now_us + sim->knobs.election_timeout_ms * 1000 * UNDISTURBED_TIMEOUTS);
-    if (sim_find_leader(sim) != leader || raft_get_term(sim_node_raft(leader)) != term) {
+    if (!leader_stays(sim, sim->knobs.election_timeout_ms * 1000 * UNDISTURBED_TIMEOUTS)) {
         sim_fail(sim, SIM_LIVENESS, "nodes that were removed disturb: node %" PRIu64 " led term %" PRIu64,
                  leader->id, term);
     }
@@ -363,14 +377,13 @@ static void check_leader_stays(struct sim *sim)
     uint64_t term = raft_get_term(sim_node_raft(leader));
     sim_trace(sim, NULL, SIM_TRACE_STORY, "from now on only the links are slow");
     sim->large_values = SIM_LAST_LARGE_VALUES;
-    sim_run_until(sim, sim->now_us + timeout_us * UNDISTURBED_TIMEOUTS + LARGE_VALUES_US);
-    sim->large_values = 0;
-    if (sim_find_leader(sim) != leader || raft_get_term(sim_node_raft(leader)) != term) {
+    if (!leader_stays(sim, timeout_us * UNDISTURBED_TIMEOUTS + LARGE_VALUES_US)) {
         sim_fail(sim, SIM_LIVENESS,
                  "node %" PRIu64 " led term %" PRIu64 ", and lost its place though nothing failed: the links "
                  "carry %" PRIu64 " bytes in a ms",
                  leader->id, term, sim->knobs.link_bytes_per_ms);
     }
+    sim->large_values = 0;
 }
 
 static uint64_t count_missing_entries(struct sim *sim)
