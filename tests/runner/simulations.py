@@ -93,6 +93,7 @@ def rest() -> list[Job]:
         simulate("a read at a follower that catches up", "1799554482190:1"),
         simulate("a full log, and no snapshots", "1799555092308:1"),
         simulate("a write behind a blocking pop, in a backlog", "1799562601225:1"),
+        simulate("reads behind rounds that fail", "1799565311106:1"),
         simulate("a slow snapshot fills a small map", "1799565310406:1"),
         simulate("a gateway that stops in an outage", "1799564641308:1", "snapshots=1 damage=1"),
         simulate("the status while writes wait", "1:12", "status_writers=4 duration_ms=20000 clients=1 think_ms=200", "--neutral"),

@@ -138,6 +138,15 @@ static void end_round(struct read_rounds *rounds, uint32_t at)
     rounds->all[rounds->count].list = memory;
 }
 
+/* The reads that have gathered behind it may be out of time too. A round of their own would take as long. */
+static void fail_round(struct replica *replica, uint32_t at)
+{
+    struct read_rounds *rounds = replica->sessions->read_rounds;
+    give_back(replica, &rounds->all[at].list);
+    end_round(rounds, at);
+    give_back(replica, &rounds->gathering);
+}
+
 static bool may_ask(struct replica *replica)
 {
     const struct read_rounds *rounds = replica->sessions->read_rounds;
@@ -193,8 +202,7 @@ void read_rounds_on_result(struct replica *replica, const struct raft_read_resul
             round->index = result->index;
         } else {
             rounds->retry_ms = replica->now_ms + RETRY_MS;
-            give_back(replica, &round->list);
-            end_round(rounds, i);
+            fail_round(replica, i);
         }
         return;
     }
@@ -230,8 +238,7 @@ void read_rounds_expire(struct replica *replica)
     for (uint32_t i = 0; i < rounds->count;) {
         excuse(replica, &rounds->all[i]);
         if (replica->now_ms >= due_ms(replica, &rounds->all[i])) {
-            give_back(replica, &rounds->all[i].list);
-            end_round(rounds, i);
+            fail_round(replica, i);
         } else {
             i++;
         }

@@ -374,6 +374,28 @@ TEST(test_pitfall_04_reads_of_a_follower_that_is_not_heard_end_with_an_error)
     cluster_destroy(cluster);
 }
 
+/* A try takes an election-timeout, here 300 ms. Only four are under way, so the later reads gather. */
+TEST(a_read_whose_time_has_ended_behind_failed_tries_gets_no_try_of_its_own)
+{
+    struct cluster *cluster = cluster_create(3, 9);
+    cluster->defaults.command_timeout_ms = 100;
+    cluster_start_all(cluster);
+    struct cluster_node *leader = cluster_await_leader(cluster);
+    struct cluster_node *follower = cluster_follower(cluster, 0);
+    struct cluster_client *readers[12];
+    for (int i = 0; i < 12; i++) {
+        readers[i] = connect_readonly(follower);
+    }
+    cluster_cut(cluster, follower->id, leader->id);
+    for (int i = 0; i < 12; i++) {
+        cluster_send(readers[i], "GET k");
+        cluster_run(cluster, 2);
+    }
+    cluster_run(cluster, 400);
+    assert_string_equal(cluster_received(readers[11]), CLUSTERDOWN);
+    cluster_destroy(cluster);
+}
+
 /* The read index is known, but the entries up to it are not applied: here because the disk does not take the
  * map. */
 TEST(test_a_confirmed_read_that_cannot_be_served_ends_with_an_error)
