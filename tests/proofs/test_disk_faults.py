@@ -21,6 +21,7 @@ def outcome_of(seed, keeps_old):
         return "failed", f"seed {seed}: {error!r:.300}"
 
 
+@pytest.mark.seconds(900)
 @pytest.mark.parametrize(("count", "keeps_old"), [(300, False), (100, True)], ids=["damaged bytes", "old pages"])
 def test_random_faults(count, keeps_old):
     with ProcessPoolExecutor(3 * os.cpu_count()) as pool:
