@@ -18,10 +18,12 @@
  */
 #include "disk_steps.h"
 
+#include "command_rows.h"
 #include "map_sizes.h"
 #include "minimum.h"
 #include "peers.h"
 #include "replica_state.h"
+#include "transaction_walk.h"
 #include "vitals.h"
 #include "write_cost.h"
 
@@ -73,6 +75,7 @@ const struct step_limits *disk_steps_limits(const struct replica *replica)
         .entry = least / 2,
         .command = least - share_of_buffers(least, space.reserve_bytes),
         .copy = 2 * (usage.used_bytes + usage.buffer_bytes),
+        .spare = least - min_u64(least, space.reserve_bytes / 4 * 3),
     };
     steps->limits_until_ms = replica->now_ms + LIMITS_MS;
     return &steps->limits;
@@ -93,6 +96,23 @@ uint64_t disk_steps_guess(const struct replica *replica, const struct command_ca
                                     : replica->is_within_command     ? RANGES_WHOLE
                                                                      : RANGES_TRIED;
     return min_u64(write_cost_guess_pages(replica->map, call, ranges), limits->copy);
+}
+
+/* A stream's entries come in large leaves, and the first deletion inside one cuts it into small ones. So
+ * scattered deletions make the file grow by up to a half, before it shrinks. The form of a tree is part of the
+ * stored rules. */
+const char *disk_steps_refuse_gaps(const struct replica *replica, const struct command_call *call)
+{
+    const struct step_limits *limits = disk_steps_limits(replica);
+    if (limits->spare > 0 || is_ample(limits)) {
+        return NULL;
+    }
+    bool makes_gap = false;
+    FOR_EACH_COMMAND (walk, call) {
+        const uint16_t opcode = walk.call.command->opcode;
+        makes_gap |= opcode == OPCODE_xdel || opcode == OPCODE_xdelex || opcode == OPCODE_xackdel;
+    }
+    return makes_gap ? ERROR_STREAM_GAPS : NULL;
 }
 
 uint64_t disk_steps_keys_max(const struct replica *replica)

@@ -13,6 +13,10 @@ struct replica;
     "OOM command not allowed: the disks have too little room to save so many changes at once. Nothing was "  \
     "carried out. Delete or change less at once, or make room on the disks"
 
+#define ERROR_STREAM_GAPS                                                                                    \
+    "OOM command not allowed: the disks are full, and a gap inside a stream takes more room than it frees. " \
+    "Use XTRIM or DEL, or make room on the disks"
+
 /* All in bytes of the map's pages. */
 struct step_limits {
     uint64_t room;     /* that a checkpoint of this node may take */
@@ -20,6 +24,7 @@ struct step_limits {
     uint64_t entry;    /* an entry takes no more commands beyond this */
     uint64_t command;  /* a command that may take more is refused */
     uint64_t copy;     /* of the whole map: no change of what is there can take more */
+    uint64_t spare;    /* of the least room, beyond what the deletions that free room need */
 };
 
 struct disk_steps {
@@ -35,6 +40,8 @@ struct disk_steps {
 const struct step_limits *disk_steps_limits(const struct replica *replica);
 /* What this write may take of a checkpoint. It errs on the high side; but it is 0 if the room is ample. */
 uint64_t disk_steps_guess(const struct replica *replica, const struct command_call *call);
+/* The error for a deletion that may take room for good, when there is none to spare. Otherwise NULL. */
+const char *disk_steps_refuse_gaps(const struct replica *replica, const struct command_call *call);
 /* How many scattered keys an entry may remove. */
 uint64_t disk_steps_keys_max(const struct replica *replica);
 /* Up to which time one purge may remove what is due. `first_ms`: the earliest expiry. */

@@ -4,6 +4,7 @@
 #include "admission.h"
 
 #include "disk_space.h"
+#include "disk_steps.h"
 #include "feeds.h"
 #include "map_pace.h"
 #include "once.h"
@@ -48,7 +49,7 @@ static const char *refuse_for_maxmemory(const struct replica *replica, const str
     return is_repeated ? NULL : is_alone ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;
 }
 
-/* EXPIRE needs no room by itself, but may copy its value into a feed. What makes room is never refused. */
+/* EXPIRE needs no room by itself, but may copy its value into a feed. */
 static bool copies_value(const struct command_call *call)
 {
     return (call->command->key_use & KEY_UPDATE) != 0 && (call->command->flags & COMMAND_COLLECTION) == 0;
@@ -67,7 +68,7 @@ const char *admission_refuses(const struct replica *replica, const struct comman
                feeds_added_bytes(replica->map, call) > FEED_VALUE_BYTES_MAX) {
         refusal = disk_space_refuses_growth(replica);
     }
-    return refusal;
+    return refusal != NULL ? refusal : disk_steps_refuse_gaps(replica, call);
 }
 
 const char *admission_word_refusal(const char *refusal, bool is_alone)

@@ -9,9 +9,10 @@ import pytest
 
 import earlier
 from false_clock import Clock
-from full_disks import NO_ROOM, TOO_MUCH, Data, cluster_on_small_disks, restart_all, take_new_data, try_one_full_disk
+from full_disks import GAPS, NO_ROOM, TOO_MUCH, Data, cluster_on_small_disks, restart_all, take_new_data, try_one_full_disk
 from kvcli import Started, kvcli
 from kvd_cluster import standalone, wait_until
+from resp import ErrorReply
 from small_disk import why_not
 
 REASON = why_not()
@@ -34,6 +35,22 @@ def fill(cluster):
 @pytest.mark.parametrize("seed, size", [(1, 1), (2, 1), (3, 3)])
 def test_deletions_never_stall_and_make_room(seed, size):
     try_one_full_disk(seed, size, MEGABYTES, "4MiB", value_sizes=(900, 3000))
+
+
+@pytest.mark.parametrize("way", ["pipeline", "transaction", "script"])
+def test_gaps_in_a_stream_leave_the_room_for_a_way_out(way):
+    with cluster_on_small_disks(1, MEGABYTES, SMALL) as cluster, standalone(cluster.nodes[0]) as client:
+        data = Data("stream", 200, Random(1))
+        data.fill(client, 0.5)
+        errors = []
+        for first in range(0, data.count - 1000, 1000):
+            errors = [reply for reply in client.pipeline(data.remove(way, range(first, first + 1000, 20), 0)) if isinstance(reply, ErrorReply)]
+            if errors:
+                break
+        assert errors and GAPS in errors[0]
+        data.delete(client, "range", range(data.count * 8 // 10), 3000)
+        take_new_data(cluster, 2)
+        assert client.command("XDEL", "all", data.name(data.count - 2)) == 1
 
 
 def test_what_cannot_fit_is_refused_as_a_whole_at_any_node():

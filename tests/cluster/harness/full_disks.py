@@ -1,6 +1,7 @@
 """full_disks.py: fills the disks of a cluster with drawn data, and deletes nine tenths of it in a drawn way.
 
-No deletion may stall or fail, except that one of many items may be told to delete less at once. Afterwards the cluster takes new data.
+No deletion may stall or fail, except that one of many items may be told to delete less at once, and one inside a stream to trim it.
+Afterwards the cluster takes new data.
 """
 
 import contextlib
@@ -13,6 +14,7 @@ from small_disk import SmallDisk
 
 NO_ROOM = "OOM command not allowed: too few nodes have room left"
 TOO_MUCH = "Delete or change less at once"
+GAPS = "Use XTRIM or DEL"
 KEYS = ("string", "expiring string", "small hash")
 ELEMENTS = ("hash", "set", "sorted set", "list", "stream")
 EACH = "for i = 3, #ARGV do redis.call(ARGV[1], unpack(ARGV[2] == '' and {ARGV[i]} or {ARGV[2], ARGV[i]})) end return #ARGV - 2"
@@ -97,7 +99,11 @@ class Data:
         while numbers:
             replies = client.pipeline(self.remove(way, numbers[:at_once], left), timeout=120 * PATIENCE)
             errors = [reply for reply in replies if isinstance(reply, ErrorReply)]
-            if errors:
+            if errors and GAPS in errors[0]:
+                assert self.kind == "stream" and way != "range"
+                goal, left = left - len(numbers), self.left(client)
+                way, numbers = "range", numbers[:left - goal]
+            elif errors:
                 assert TOO_MUCH in errors[0] and at_once > 1 and way not in ("pipeline", "expiry"), errors[0]
                 assert self.left(client) == left
                 at_once //= 2

@@ -104,6 +104,8 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
     }
     if (refusal == NULL && command_grows(call->command, call->arguments, call->count)) {
         refusal = refuse_growth(scripting);
+    } else if (refusal == NULL && (refusal = disk_steps_refuse_gaps(scripting->replica, call)) != NULL) {
+        scripting->lack_of_room = refusal;
     }
     if (refusal == NULL) {
         const size_t bytes = script_output_size(&scripting->writes) + command_call_size(call);
