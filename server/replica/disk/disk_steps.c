@@ -99,8 +99,7 @@ uint64_t disk_steps_guess(const struct replica *replica, const struct command_ca
 }
 
 /* A stream's entries come in large leaves, and the first deletion inside one cuts it into small ones. So
- * scattered deletions make the file grow by up to a half, before it shrinks. The form of a tree is part of the
- * stored rules. */
+ * scattered deletions make the file grow before it shrinks. The cut is part of the stored rules. */
 const char *disk_steps_refuse_gaps(const struct replica *replica, const struct command_call *call)
 {
     const struct step_limits *limits = disk_steps_limits(replica);
