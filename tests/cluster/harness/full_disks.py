@@ -38,6 +38,7 @@ class Data:
 
     def __init__(self, kind, value_bytes, random):
         self.kind, self.value_bytes, self.count = kind, value_bytes, 0
+        self.was_trimmed = False  # in the place of XDEL, so the items that are named next may be gone
         self.noise = random.randbytes(100_000 + value_bytes)
 
     def value(self, number):
@@ -95,14 +96,14 @@ class Data:
                 "script": [("EVAL", EACH, 0, head[0], "".join(head[1:]), *names)]}[way]
 
     def delete(self, client, way, numbers, at_once):
-        left = self.left(client)
+        left, way = self.left(client), "range" if self.was_trimmed else way
         while numbers:
             replies = client.pipeline(self.remove(way, numbers[:at_once], left), timeout=120 * PATIENCE)
             errors = [reply for reply in replies if isinstance(reply, ErrorReply)]
             if errors and GAPS in errors[0]:
                 assert self.kind == "stream" and way != "range"
                 goal, left = left - len(numbers), self.left(client)
-                way, numbers = "range", numbers[:left - goal]
+                way, numbers, self.was_trimmed = "range", numbers[:left - goal], True
             elif errors:
                 assert TOO_MUCH in errors[0] and at_once > 1 and way not in ("pipeline", "expiry"), errors[0]
                 assert self.left(client) == left
