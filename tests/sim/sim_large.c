@@ -197,6 +197,20 @@ bool sim_large_is_done(struct sim *sim)
     return sim->large == NULL || sim->large->is_done;
 }
 
+static void count_down_piece(void *context, const struct sim_logged *logged)
+{
+    *(uint64_t *)context -= logged->call.command->opcode == COMMAND_OPCODE_PIECE;
+}
+
+uint64_t sim_large_pieces_left(struct sim *sim)
+{
+    uint64_t left = UINT64_MAX;
+    if (sim->large != NULL) {
+        sim_entries_walk(sim, count_down_piece, &left);
+    }
+    return left;
+}
+
 static void count_upload(void *context, const struct sim_logged *logged)
 {
     struct sim *sim = context;

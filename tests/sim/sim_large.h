@@ -15,6 +15,8 @@ void sim_large_start(struct sim *sim);
 /* They end after one more write and read, once the faults have ended. */
 void sim_large_finish(struct sim *sim);
 bool sim_large_is_done(struct sim *sim);
+/* It falls with each piece of an upload that is committed. */
+uint64_t sim_large_pieces_left(struct sim *sim);
 /* Of the whole log: counts the writes that came in pieces. */
 void sim_large_count(struct sim *sim);
 

@@ -489,7 +489,8 @@ static void finish_own_checks(struct sim *sim)
                           "behind a gateway, a job is lost or a request is not answered");
     wait_and_calm_clients(sim, sim_libraries_are_done, "a gateway does not answer a library");
     sim_large_finish(sim);
-    wait_and_calm_clients(sim, sim_large_is_done, "no large write and read succeed");
+    calm_clients_unless_soon(sim, sim_large_is_done);
+    wait_while_it_gains(sim, sim_large_is_done, sim_large_pieces_left, "no large write and read succeed");
 }
 
 /* A gateway still runs the requests of clients that have left. */
